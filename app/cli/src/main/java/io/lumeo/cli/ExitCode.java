@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.service.HostResults;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -82,7 +82,7 @@ public enum ExitCode {
   public static ExitCode of(Throwable failure) {
     return switch (failure) {
       case StorageException known -> of(known);
-      case StorageFailure known -> of(known);
+      case StorageSystemException known -> of(known);
       case NoSuchFileException _ -> NOT_FOUND;
       case FileAlreadyExistsException _ -> EXISTS;
       case AccessDeniedException _ -> DENIED;
@@ -108,23 +108,23 @@ public enum ExitCode {
     };
   }
 
-  private static ExitCode of(StorageFailure failure) {
+  private static ExitCode of(StorageSystemException failure) {
     return switch (failure) {
-      case StorageFailure.AlreadyExists _ -> EXISTS;
-      case StorageFailure.InvalidArgument _ -> USAGE;
-      case StorageFailure.ReadOnly _ -> UNSUPPORTED;
-      case StorageFailure.Damaged _ -> DAMAGED;
-      case StorageFailure.NotFound _ -> NOT_FOUND;
-      case StorageFailure.Busy _, StorageFailure.Moved _ -> BUSY;
-      case StorageFailure.OutOfSpace _ -> OUT_OF_SPACE;
-      case StorageFailure.Unsupported _ -> UNSUPPORTED;
-      case StorageFailure.CommandFailed _ -> FAILED;
-      case StorageFailure.Denied _ -> DENIED;
-      case StorageFailure.Refused _ -> REFUSED;
-      case StorageFailure.Partial _ -> HALF_DONE;
-      case StorageFailure.TimedOut _ -> TIMED_OUT;
-      case StorageFailure.Unreachable _ -> UNREACHABLE;
-      case StorageFailure.Cancelled _ -> UNEXPECTED;
+      case StorageSystemException.AlreadyExists _ -> EXISTS;
+      case StorageSystemException.InvalidArgument _ -> USAGE;
+      case StorageSystemException.ReadOnly _ -> UNSUPPORTED;
+      case StorageSystemException.Damaged _ -> DAMAGED;
+      case StorageSystemException.NotFound _ -> NOT_FOUND;
+      case StorageSystemException.Busy _, StorageSystemException.StalePlan _ -> BUSY;
+      case StorageSystemException.OutOfSpace _ -> OUT_OF_SPACE;
+      case StorageSystemException.Unsupported _ -> UNSUPPORTED;
+      case StorageSystemException.CommandFailed _ -> FAILED;
+      case StorageSystemException.Denied _ -> DENIED;
+      case StorageSystemException.Refused _ -> REFUSED;
+      case StorageSystemException.PartiallyApplied _ -> HALF_DONE;
+      case StorageSystemException.TimedOut _ -> TIMED_OUT;
+      case StorageSystemException.Unreachable _ -> UNREACHABLE;
+      case StorageSystemException.Cancelled _ -> UNEXPECTED;
     };
   }
 

@@ -6,8 +6,8 @@ import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.Declined;
 import io.lumeo.service.SizeChange;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintWriter;
@@ -137,7 +137,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     }
     line.setOut(console.out())
         .setErr(console.err())
-        .registerConverter(Address.class, Lumeo::address)
+        .registerConverter(StorageAddress.class, Lumeo::address)
         .registerConverter(Duration.class, new DurationOption())
         .registerConverter(Size.class, new Size.Converter())
         .registerConverter(SizeChange.class, new SizeChangeOption())
@@ -149,9 +149,9 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     return line;
   }
 
-  private static Address address(String word) {
+  private static StorageAddress address(String word) {
     try {
-      return Address.parse(word);
+      return StorageAddress.parse(word);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.TypeConversionException(String.valueOf(e.getMessage()));
     }
@@ -313,7 +313,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
       case FileSystemException e when e.getReason() != null -> oneLine(e);
       case InterruptedIOException _ -> "interrupted; no data was lost; run the command again to continue";
       case IOException e -> oneLine(e);
-      case StorageFailure e -> oneLine(e);
+      case StorageSystemException e -> oneLine(e);
       default ->
           "unexpected failure: "
               + failure.getClass().getSimpleName()

@@ -3,7 +3,7 @@ package io.lumeo.cli;
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanView;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ public final class PlanText {
   private static boolean isPlain(ChangeResult result) {
     var plan = result.plan();
     return (plan.steps().size() == 1 || plan.change() instanceof Change.RollBack)
-        && result.outcome().orElseThrow().result() == Outcome.Result.DONE;
+        && result.outcome().orElseThrow().result() == PlanOutcome.Result.DONE;
   }
 
   private static Stream<String> warnings(List<String> warnings) {
@@ -117,7 +117,7 @@ public final class PlanText {
   }
 
   /// Formats the outcome of a plan.
-  private static List<String> outcome(Plan plan, Outcome outcome) {
+  private static List<String> outcome(Plan plan, PlanOutcome outcome) {
     return switch (outcome.result()) {
       case DONE -> outcome.effects();
       case UNCHANGED -> nothingToDo(outcome.effects().isEmpty() ? plan.notes() : outcome.effects());

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -41,7 +41,7 @@ class PoolPlanCommandsTest {
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
-      volumes.createSnapshot("s", "v", Set.of(OwnTags.MANAGED));
+      volumes.createSnapshot("s", "v", Set.of(VolumeTags.MANAGED));
     }
     system =
         new DirectoryPool(
@@ -52,19 +52,19 @@ class PoolPlanCommandsTest {
     return new TreeSet<>(List.of(tags));
   }
 
-  private String pool() throws StorageFailure {
+  private String pool() throws StorageSystemException {
     return system.inventory().pools().getFirst().uuid();
   }
 
-  private String uuid(String name) throws StorageFailure {
+  private String uuid(String name) throws StorageSystemException {
     return system.inventory().volume("pool/" + name).orElseThrow().uuid();
   }
 
-  private boolean has(String name) throws StorageFailure {
+  private boolean has(String name) throws StorageSystemException {
     return system.inventory().volume("pool/" + name).isPresent();
   }
 
-  private Plan plan(Change change) throws StorageFailure {
+  private Plan plan(Change change) throws StorageSystemException {
     var plan = system.plan(change);
     assertThat(plan.steps()).isNotEmpty();
     return plan;
@@ -96,7 +96,7 @@ class PoolPlanCommandsTest {
       var plan = plan(change);
       type(plan);
       var made = system.inventory().volume("pool/new").orElseThrow();
-      assertThat(made.tags()).contains(OwnTags.MANAGED);
+      assertThat(made.tags()).contains(VolumeTags.MANAGED);
       typeUndo(plan);
       assertThat(has("new")).isFalse();
     }
@@ -106,7 +106,7 @@ class PoolPlanCommandsTest {
   void whatGrowsGrowsByTheCommand() throws Exception {
     var changes =
         List.of(
-            new Change.ExtendVolume(uuid("v"), 2 * MIB, WithFileSystem.LEAVE),
+            new Change.ExtendVolume(uuid("v"), 2 * MIB, FileSystemResize.LEAVE),
             new Change.ExtendPoolData(pool(), 80 * MIB),
             new Change.ExtendPoolMetadata(pool(), 8 * MIB));
     for (var change : changes) {
@@ -120,7 +120,7 @@ class PoolPlanCommandsTest {
     var changes =
         List.of(
             new Change.SetDiscards(pool(), "nopassdown"),
-            new Change.SetSelfExtension(pool(), new SelfExtension(75, 25, true, 128 * MIB)));
+            new Change.SetAutoExtend(pool(), new AutoExtendRule(75, 25, true, 128 * MIB)));
     for (var change : changes) {
       var plan = plan(change);
       type(plan);
@@ -162,7 +162,7 @@ class PoolPlanCommandsTest {
         "clone s c",
         "volume delete c --now --yes");
     assertCommands(
-        new Change.ExtendVolume(uuid("v"), 2 * MIB, WithFileSystem.LEAVE),
+        new Change.ExtendVolume(uuid("v"), 2 * MIB, FileSystemResize.LEAVE),
         "volume resize v 2097152",
         "");
     assertCommands(
@@ -186,7 +186,7 @@ class PoolPlanCommandsTest {
     assertCommands(new Change.Trash(uuid("s"), Duration.ZERO), "", "");
   }
 
-  private void assertCommands(Change change, String command, String undo) throws StorageFailure {
+  private void assertCommands(Change change, String command, String undo) throws StorageSystemException {
     var step = plan(change).steps().getFirst();
     assertThat(String.join(" ", step.arguments())).isEqualTo(commandLine(command));
     assertThat(String.join(" ", step.undo())).isEqualTo(commandLine(undo));
@@ -202,7 +202,7 @@ class PoolPlanCommandsTest {
         system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.common.ProgressMonitor.none());
     var trashed =
         system.inventory().volumes().stream()
-            .filter(volume -> OwnTags.trashedNameIn(volume.tags()).isPresent())
+            .filter(volume -> VolumeTags.trashedNameIn(volume.tags()).isPresent())
             .findFirst()
             .orElseThrow();
     type(plan(new Change.Purge(trashed.uuid())));

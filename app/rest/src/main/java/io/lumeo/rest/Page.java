@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -50,17 +50,17 @@ public final class Page {
     /// Reads up to `limit` items after a key, or from the start.
     ///
     /// @throws IOException if the key is invalid
-    /// @throws StorageFailure if the items cannot be read
-    List<T> read(Optional<String> after, int limit) throws IOException, StorageFailure;
+    /// @throws StorageSystemException if the items cannot be read
+    List<T> read(Optional<String> after, int limit) throws IOException, StorageSystemException;
   }
 
   /// Returns a page of a list that is never fully in memory; without a limit, the largest page
   /// allowed.
   ///
   /// @throws IOException if the limit or key is invalid
-  /// @throws StorageFailure if the items cannot be read
+  /// @throws StorageSystemException if the items cannot be read
   public static <T> ApiResponse read(RequestContext call, Function<T, String> key, Reader<T> reader)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     int limit = Math.min(limit(call), LARGEST);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }

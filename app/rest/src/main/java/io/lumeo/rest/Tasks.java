@@ -8,7 +8,7 @@ import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger;
@@ -242,7 +242,7 @@ public final class Tasks implements AutoCloseable {
         end(TaskView.State.DONE, null, result);
       } catch (IOException e) {
         var isCancelled =
-            e instanceof InterruptedIOException || e.getCause() instanceof StorageFailure.Cancelled;
+            e instanceof InterruptedIOException || e.getCause() instanceof StorageSystemException.Cancelled;
         end(
             isCancelled ? TaskView.State.CANCELLED : TaskView.State.FAILED,
             ErrorResponse.of(e),

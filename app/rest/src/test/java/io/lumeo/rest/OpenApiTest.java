@@ -10,9 +10,9 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
@@ -54,9 +54,9 @@ class OpenApiTest {
         Stream.of(
                 Inventory.class,
                 UnfinishedPlan.class,
-                Outcome.class,
+                PlanOutcome.class,
                 UsageSample.class,
-                Delta.class)
+                SnapshotDelta.class)
             .map(type ->
                 ApiRoute.of("POST", "/" + type.getSimpleName(), "", _ -> ApiResponse.noContent())
                     .consumes(BodyType.one(type)))

@@ -13,12 +13,12 @@ import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.Watcher;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The resources over the real server, on a real pool.
 class RestServerTest extends RestServerTestBase {
 
-  private Outcome apply(Change change) throws StorageFailure {
+  private PlanOutcome apply(Change change) throws StorageSystemException {
     return remote.apply(remote.plan(change), io.lumeo.common.ProgressMonitor.none());
   }
 
@@ -192,12 +192,12 @@ class RestServerTest extends RestServerTestBase {
     var seen = remote.inventory();
     assertThat(seen.system()).isEqualTo("far");
     assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
-    assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", OwnTags.MANAGED);
+    assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", VolumeTags.MANAGED);
     assertThat(remote.usage()).hasSize(5);
     assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
     assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
-    assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new Extent(0, 64 << 10));
+    assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new VolumeRange(0, 64 << 10));
     assertThat(remote.delta(uuid("safety"), uuid("s")).isEmpty()).isTrue();
     assertThat(remote.details(local.pool().uuid()).get("transactionId"))
         .hasToString("18446744073709551615");
@@ -238,11 +238,11 @@ class RestServerTest extends RestServerTestBase {
   void failuresComeBackAsWhatTheyWere() throws Exception {
     apply(volume("v"));
 
-    assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageFailure.AlreadyExists.class);
+    assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageSystemException.AlreadyExists.class);
     assertThatThrownBy(() -> apply(new Change.Trim("none")))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
     assertThatThrownBy(() -> apply(volume("-v")))
-        .isInstanceOf(StorageFailure.InvalidArgument.class);
+        .isInstanceOf(StorageSystemException.InvalidArgument.class);
   }
 
   @Test
@@ -285,14 +285,14 @@ class RestServerTest extends RestServerTestBase {
           }
         });
     var complete = new Change.CompleteCopy(uuid("copy"));
-    assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageFailure.class);
+    assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageSystemException.class);
 
-    var unfinished = remote.unfinished();
+    var unfinished = remote.unfinishedPlans();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
-    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
-        .isEqualTo(Outcome.Result.DONE);
-    assertThat(remote.unfinished()).isEmpty();
-    assertThat(OwnTags.isArriving(local.volumes().get("copy").tags())).isFalse();
+    assertThat(remote.resume(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
+        .isEqualTo(PlanOutcome.Result.DONE);
+    assertThat(remote.unfinishedPlans()).isEmpty();
+    assertThat(VolumeTags.isIncompleteCopy(local.volumes().get("copy").tags())).isFalse();
   }
 
   /// Otherwise the change would not be audited.
@@ -308,7 +308,7 @@ class RestServerTest extends RestServerTestBase {
     running("test").remove(directory);
 
     assertThatThrownBy(() -> dir.apply(plan, io.lumeo.common.ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Moved.class);
+        .isInstanceOf(StorageSystemException.StalePlan.class);
     assertThat(dir.recordsChanges()).isFalse();
   }
 
@@ -490,7 +490,7 @@ class RestServerTest extends RestServerTestBase {
     });
 
     assertThatThrownBy(() -> apply(new Change.Trim(uuid("v"))))
-        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
         .hasMessageEndingWith("no space for it; make some");
     assertThat(watch("POST", "/api/v1/systems/local/volumes/v/trim", "").body())
         .startsWith("{\"done\":0,")
@@ -514,7 +514,7 @@ class RestServerTest extends RestServerTestBase {
 
     var plan = remote.plan(new Change.Trim(uuid("v")));
     assertThatThrownBy(() -> remote.apply(plan, new Watcher(2)))
-        .isInstanceOf(StorageFailure.Cancelled.class);
+        .isInstanceOf(StorageSystemException.Cancelled.class);
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       var request =
           String.join(
@@ -576,7 +576,7 @@ class RestServerTest extends RestServerTestBase {
     local.volumes().createClone("c", "a1", Set.of());
 
     assertThat(apply(new Change.RollBack(uuid("c"), uuid("a1"), true, null)).result())
-        .isEqualTo(Outcome.Result.DONE);
+        .isEqualTo(PlanOutcome.Result.DONE);
     assertProblem(
         send("POST", "/api/v1/systems/local/volumes/a/rollback", "{\"snapshot\":\"b1\"}"),
         422,

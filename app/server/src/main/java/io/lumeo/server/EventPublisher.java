@@ -24,9 +24,9 @@ import io.lumeo.rest.operations.VolumeView;
 import io.lumeo.service.server.Member;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,8 +92,8 @@ final class EventPublisher implements Monitoring {
   }
 
   /// The first poll is no news.
-  private void publishVolumes(Inventory seen, StatusBoard statuses, CommandTarget commands) {
-    var live = seen.volumes().stream().filter(volume -> !NameResolver.isTrashed(volume)).toList();
+  private void publishVolumes(Inventory seen, StatusBoard statuses, RemedyTarget commands) {
+    var live = seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, EventPublisher::version));
     var before = volumes.put(seen.system(), now);
     if (before == null || before.equals(now)) {
@@ -234,7 +234,7 @@ final class EventPublisher implements Monitoring {
     }
 
     private static boolean isDelayed(AuditRecord line) {
-      return Outcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
+      return PlanOutcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
     }
 
     /// Those whose state, severity or remedy changed. A new value is no event.

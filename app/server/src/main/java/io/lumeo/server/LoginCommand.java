@@ -9,7 +9,7 @@ import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class LoginCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var dir = directory == null ? usualDirectory() : directory;
     var server =
         ServerClient.find(dir)

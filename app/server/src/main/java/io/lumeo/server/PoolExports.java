@@ -9,9 +9,9 @@ import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.server.cluster.ChangesSince;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [ExportNames]. New volumes are exported immediately.
+/// Exports a pool's volumes over NBD, by their [ExportNameResolver]. New volumes are exported immediately.
 /// Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
@@ -62,7 +62,7 @@ public final class PoolExports implements NbdExportProvider {
     enter(volume);
     try {
       // Read again after entering: until then it could still be moved to the trash.
-      if (OwnTags.isInTrash(volumes.get(volume.id()).tags())) {
+      if (VolumeTags.isInTrash(volumes.get(volume.id()).tags())) {
         throw new StorageException.NotFound(
             "'%s' is in the trash and is not served; restore it first".formatted(volume.name()));
       }
@@ -77,13 +77,13 @@ public final class PoolExports implements NbdExportProvider {
   private ThinVolume find(String name) throws IOException {
     if (name.startsWith(OpenPool.INCOMPLETE_EXPORT_PREFIX)) {
       var copy = volumes.get(name.substring(OpenPool.INCOMPLETE_EXPORT_PREFIX.length()));
-      if (OwnTags.isArriving(copy.tags())) {
+      if (VolumeTags.isIncompleteCopy(copy.tags())) {
         return copy;
       }
     }
     var volume = volumes.get(name.isEmpty() ? onlyVolume() : storedName(name));
-    if (OwnTags.isArriving(volume.tags())) {
-      throw new StorageException.NotFound(IncompleteCopies.refusal(name));
+    if (VolumeTags.isIncompleteCopy(volume.tags())) {
+      throw new StorageException.NotFound(IncompleteCopyValidator.errorMessage(name));
     }
     return volume;
   }
@@ -103,8 +103,8 @@ public final class PoolExports implements NbdExportProvider {
   /// Whether a volume is offered to clients that do not name one.
   static boolean isListed(ThinVolume volume) {
     return !volume.isSnapshot()
-        && !OwnTags.isInTrash(volume.tags())
-        && !OwnTags.isArriving(volume.tags());
+        && !VolumeTags.isInTrash(volume.tags())
+        && !VolumeTags.isIncompleteCopy(volume.tags());
   }
 
   private String onlyVolume() throws StorageException {

@@ -11,7 +11,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.status.DatanodeStatus.Disk;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class AddingDisksTest {
   private NodeConfiguration datanode;
 
   @BeforeEach
-  void start() throws IOException, StorageFailure {
+  void start() throws IOException, StorageSystemException {
     cluster = ClusterFixture.start(directory, 1, 1);
     datanode = cluster.nodes().layout().node(NODE);
   }
@@ -140,7 +140,7 @@ class AddingDisksTest {
     Files.writeString(datanode.file(), Json.writePretty(keys));
   }
 
-  private List<Disk> disks() throws StorageFailure {
+  private List<Disk> disks() throws StorageSystemException {
     return cluster.administration().node(NODE).disks();
   }
 }

@@ -8,8 +8,8 @@ import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.ObjectStore;
-import io.lumeo.copies.buckets.S3Store;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.copies.buckets.S3ObjectStore;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -26,20 +26,20 @@ class BucketOverTlsTest {
 
   @Test
   void itsAuthorityAndItsNameMustBeRight()
-      throws IOException, GeneralSecurityException, StorageFailure {
+      throws IOException, GeneralSecurityException, StorageSystemException {
     var ours = certificates("ours");
     var others = certificates("others");
     try (var server = new EmptyBucket(Credentials.load(ours))) {
       assertThat(list(server.url(), ours)).isEmpty();
 
       assertThatThrownBy(() -> list(server.url(), others))
-          .isInstanceOf(StorageFailure.Denied.class)
+          .isInstanceOf(StorageSystemException.Denied.class)
           .hasMessageContaining("is not trusted");
       var address = InetAddress.getByName("localhost").getHostAddress();
       var byAddress =
           server.url().replace("localhost", address.contains(":") ? "[" + address + "]" : address);
       assertThatThrownBy(() -> list(byAddress, ours))
-          .isInstanceOf(StorageFailure.Denied.class)
+          .isInstanceOf(StorageSystemException.Denied.class)
           .hasMessageMatching("(?i).*is not trusted .*(subject ?alt|match).*");
     }
   }
@@ -51,7 +51,7 @@ class BucketOverTlsTest {
         .credentials();
   }
 
-  private static List<ObjectStore.Listed> list(String url, Path trusted) throws StorageFailure {
+  private static List<ObjectStore.ObjectSummary> list(String url, Path trusted) throws StorageSystemException {
     var variables =
         Map.of(
             "AWS_ENDPOINT_URL",
@@ -63,7 +63,7 @@ class BucketOverTlsTest {
             "AWS_SECRET_ACCESS_KEY",
             "secret");
     try (var store =
-        S3Store.open(
+        S3ObjectStore.open(
             BucketUrl.parse("s3://backups"), name -> Optional.ofNullable(variables.get(name)))) {
       return store.list("");
     }

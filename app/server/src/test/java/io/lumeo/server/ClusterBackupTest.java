@@ -22,7 +22,7 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
@@ -409,7 +409,7 @@ class ClusterBackupTest {
     }
   }
 
-  private static String id(ClusterFixture cluster, String volume) throws StorageFailure {
+  private static String id(ClusterFixture cluster, String volume) throws StorageSystemException {
     return "%013x".formatted(ReplicaLabel.key(cluster.volume(volume).uuid()));
   }
 

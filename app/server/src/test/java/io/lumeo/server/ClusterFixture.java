@@ -16,13 +16,13 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
@@ -43,18 +43,18 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
   static final long EXTENT = 256L << 20;
 
   static ClusterFixture start(Path directory, int masters, int datanodes)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     return start(directory, masters, datanodes, Interceptor.NONE);
   }
 
   static ClusterFixture start(Path directory, int masters, int datanodes, Interceptor interceptor)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
     var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
     return of(InProcessCluster.start(layout, interceptor), directory);
   }
 
-  static ClusterFixture of(InProcessCluster nodes, Path directory) throws StorageFailure {
+  static ClusterFixture of(InProcessCluster nodes, Path directory) throws StorageSystemException {
     var options = Map.of("credentials", nodes.credentials().toString());
     return new ClusterFixture(
         nodes, new ClusterDriver().open("cluster", options, directory, InstantSource.system()));
@@ -83,15 +83,15 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return outcome.output();
   }
 
-  Volume volume(String name) throws StorageFailure {
-    return new NameResolver(system.inventory()).volumeOrSnapshot(name);
+  Volume volume(String name) throws StorageSystemException {
+    return new VolumeNameResolver(system.inventory()).volumeOrSnapshot(name);
   }
 
-  Outcome apply(Change change) throws StorageFailure {
+  PlanOutcome apply(Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  ClusterAdministration administration() throws StorageFailure {
+  ClusterAdministration administration() throws StorageSystemException {
     return ClusterAdministration.of(system);
   }
 
@@ -121,11 +121,11 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
   }
 
   void awaitHealthy() {
-    await().until(() -> administration().status().health() == Health.State.OK);
+    await().until(() -> administration().status().health() == HealthStatus.State.OK);
   }
 
   /// Deletes all volumes and snapshots, also the held ones.
-  void empty() throws IOException, StorageFailure {
+  void empty() throws IOException, StorageSystemException {
     await().until(() -> system.inventory().volumes().stream().noneMatch(Volume::open));
     submit(
         system.inventory().volumes().stream()

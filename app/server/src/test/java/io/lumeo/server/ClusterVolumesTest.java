@@ -11,14 +11,14 @@ import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemory;
 import java.io.IOException;
@@ -147,7 +147,7 @@ class ClusterVolumesTest {
     cluster.write("db", 0, 7);
     var fence = new Change.Activate(cluster.volume("db").uuid(), false);
     try (var _ = cluster.connect("db")) {
-      assertThatThrownBy(() -> cluster.apply(fence)).isInstanceOf(StorageFailure.Busy.class);
+      assertThatThrownBy(() -> cluster.apply(fence)).isInstanceOf(StorageSystemException.Busy.class);
     }
     cluster.awaitUnused("db");
 
@@ -208,18 +208,18 @@ class ClusterVolumesTest {
     long before = sequence();
 
     assertThatThrownBy(() -> cluster.apply(together("a", "taken")))
-        .isInstanceOf(StorageFailure.AlreadyExists.class);
+        .isInstanceOf(StorageSystemException.AlreadyExists.class);
     cluster.apply(together("a", "b"));
 
     assertThat(sequence()).isEqualTo(before + 1);
     assertThat(cluster.volume("a").createdAt()).isEqualTo(cluster.volume("b").createdAt());
   }
 
-  private long sequence() throws StorageFailure {
+  private long sequence() throws StorageSystemException {
     return cluster.system().inventory().pools().getFirst().sequence();
   }
 
-  private Change together(String ofData, String ofLog) throws StorageFailure {
+  private Change together(String ofData, String ofLog) throws StorageSystemException {
     return new Change.CreateSnapshots(
         List.of(
             new Change.CreateSnapshot(
@@ -251,7 +251,7 @@ class ClusterVolumesTest {
     var tags = cluster.volume("monday").tags();
 
     cluster.apply(
-        new Change.SetTags(uuid, new TreeSet<>(Set.of(OwnTags.hold("audit"))), new TreeSet<>()));
+        new Change.SetTags(uuid, new TreeSet<>(Set.of(VolumeTags.hold("audit"))), new TreeSet<>()));
 
     assertThatThrownBy(() -> cluster.system().apply(plan, ProgressMonitor.none()))
         .hasMessageContaining("held by audit");
@@ -273,13 +273,13 @@ class ClusterVolumesTest {
     var explanation = cluster.system().explain(cluster.volume("monday").uuid());
     var clone =
         explanation.effects().stream()
-            .filter(effect -> effect.action() == SpaceExplanation.Action.THICK_CLONE)
+            .filter(effect -> effect.action() == SpaceUsageExplanation.Action.THICK_CLONE)
             .findFirst()
             .orElseThrow();
 
     assertThat(explanation.uniqueBytes()).isEqualTo(3 * BLOCK);
     assertThat(explanation.sharedBytes()).isEqualTo(3 * EXTENT);
-    assertThat(clone.settledBytes()).isEqualTo(3 * (EXTENT - BLOCK));
+    assertThat(clone.eventualBytes()).isEqualTo(3 * (EXTENT - BLOCK));
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
             "costs 1.5 GiB: 768 MiB unique and 768 MiB shared",
@@ -289,7 +289,7 @@ class ClusterVolumesTest {
             "Deleting it frees 768 MiB of shared space",
             "datanode-1/disk-1");
     cluster.lumeo("volume clone db@monday test -O thick");
-    awaitAllocated(6 * EXTENT + 3 * BLOCK + clone.settledBytes());
+    awaitAllocated(6 * EXTENT + 3 * BLOCK + clone.eventualBytes());
   }
 
   private void awaitAllocated(long bytes) {
@@ -315,7 +315,7 @@ class ClusterVolumesTest {
 
     assertThat(cluster.system().delta(cluster.volume("tuesday").uuid(), monday))
         .isEqualTo(
-            new Delta(List.of(new Extent(5 * EXTENT, BLOCK)), List.of(new Extent(BLOCK, BLOCK))));
+            new SnapshotDelta(List.of(new VolumeRange(5 * EXTENT, BLOCK)), List.of(new VolumeRange(BLOCK, BLOCK))));
   }
 
   @Test
@@ -365,7 +365,7 @@ class ClusterVolumesTest {
         .containsExactly("db", "monday");
   }
 
-  private static Inspection readThenOverwrite(String address) {
+  private static InspectionReport readThenOverwrite(String address) {
     var one = new byte[1];
     try (var device =
         NbdClient.connect(UnixDomainSocketAddress.of(address.split("socket=", 2)[1]), "clone")) {
@@ -374,7 +374,7 @@ class ClusterVolumesTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new Inspection(List.of(new Inspection.Finding("read", one[0] == 1, "")), List.of());
+    return new InspectionReport(List.of(new InspectionReport.CheckOutcome("read", one[0] == 1, "")), List.of());
   }
 
   @Test

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -64,7 +64,7 @@ class NodeApiIT {
   private String follower;
 
   @BeforeAll
-  void start() throws IOException, StorageFailure {
+  void start() throws IOException, StorageSystemException {
     cluster = ClusterFixture.start(directory, 3, 2, (node, _, service) -> intercept(node, service));
     cluster.lumeo("volume create v 1M -O replicas=2");
     cluster.write("v", 0, 7);
@@ -230,7 +230,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void aRebalanceMovesChunksToTheEmptierDatanode() throws IOException, StorageFailure {
+  void aRebalanceMovesChunksToTheEmptierDatanode() throws IOException, StorageSystemException {
     var maintenance = "/api/v1/nodes/datanode-2/maintenance";
     admin(follower, "POST", maintenance);
     cluster.lumeo("volume create lopsided 2G -O replicas=1,thick");

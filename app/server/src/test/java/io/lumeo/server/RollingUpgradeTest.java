@@ -11,7 +11,7 @@ import io.lumeo.cluster.driver.RollingUpgrade.Step;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Software;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -97,7 +97,7 @@ class RollingUpgradeTest {
     var plan = upgrade.plan(true);
 
     assertThatThrownBy(() -> upgrade.run(plan))
-        .isInstanceOf(StorageFailure.Partial.class)
+        .isInstanceOf(StorageSystemException.PartiallyApplied.class)
         .hasMessageContainingAll("could not contact datanode-1", "left: datanode-1, datanode-2");
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
@@ -132,7 +132,7 @@ class RollingUpgradeTest {
     var upgrade = upgrade(this::restart, Timeouts.HANG, () -> !restarted.isEmpty());
     var plan = upgrade.plan(true);
 
-    assertThatThrownBy(() -> upgrade.run(plan)).hasCauseInstanceOf(StorageFailure.Cancelled.class);
+    assertThatThrownBy(() -> upgrade.run(plan)).hasCauseInstanceOf(StorageSystemException.Cancelled.class);
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
   }
@@ -153,7 +153,7 @@ class RollingUpgradeTest {
 
   private RollingUpgrade upgrade(
       RollingUpgrade.Restart restart, Duration patience, BooleanSupplier stopAsked)
-      throws StorageFailure {
+      throws StorageSystemException {
     return cluster
         .administration()
         .upgrade(new RollingUpgrade.Settings(restart, patience, _ -> {}, stopAsked));

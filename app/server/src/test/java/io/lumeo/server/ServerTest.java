@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
@@ -22,7 +22,7 @@ import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedFrom;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
@@ -113,7 +113,7 @@ class ServerTest extends ServerTestBase {
               system("here", directory),
               system("there", elsewhere),
               (on, change) ->
-                  on.apply(on.planFromLastLook(change), io.lumeo.common.ProgressMonitor.none()));
+                  on.apply(on.planFromCachedState(change), io.lumeo.common.ProgressMonitor.none()));
       var pool = there.volumes().pool().uuid();
       here.volumes().volumes().createVolume("db", 8 << 20, Set.of(), null, null);
       for (int i = 1; i < 4; i++) {
@@ -126,7 +126,7 @@ class ServerTest extends ServerTestBase {
         var name = "s" + i;
         var taken = here.volumes().volumes().createSnapshot(name, "db", Set.of());
         var wanted =
-            new CopyRequest(
+            new SnapshotCopyRequest(
                 here.volumes().volumes().uuid(taken),
                 pool,
                 name,
@@ -135,7 +135,7 @@ class ServerTest extends ServerTestBase {
 
         var copied = copier.copy(wanted, io.lumeo.common.ProgressMonitor.none());
 
-        assertThat(copied.carriedBytes()).isLessThan(1 << 20);
+        assertThat(copied.transferredBytes()).isLessThan(1 << 20);
         assertThat(copied.base().isPresent()).isEqualTo(i > 1);
         assertThat(content(there, name)).isEqualTo(content(here, name));
         var copy = there.volumes().volumes().get(name);
@@ -392,7 +392,7 @@ class ServerTest extends ServerTestBase {
   void whatIsInTheTrashIsNotServed() throws Exception {
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
-      volumes.createVolume("gone", 1 << 20, Set.of(OwnTags.trash("was")), null, null);
+      volumes.createVolume("gone", 1 << 20, Set.of(VolumeTags.trash("was")), null, null);
       var exports = new PoolExports(volumes);
       assertThat(exports.list()).extracting(export -> export.name()).containsExactly("v");
       exports.open("").close();

@@ -14,7 +14,7 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.MemorySystem;
@@ -145,7 +145,7 @@ class ThirdSystemTest {
   void aSnapshotIsCopiedToAnOwnPoolAndBack() {
     lumeo("volume create rack:upper/maps 8M");
     var maps = rack().contents().volume("upper/maps").orElseThrow().uuid();
-    rack().overwrite(maps, new Extent(0, MIB));
+    rack().overwrite(maps, new VolumeRange(0, MIB));
     lumeo("snapshot create rack:maps@monday");
 
     lumeo("snapshot copy rack:maps@monday DIR/backup");
@@ -160,7 +160,7 @@ class ThirdSystemTest {
   void aVolumeMovesToAnotherShelf() {
     lumeo("migration start rack:books rack:lower");
     var old = books();
-    rack().overwrite(old, new Extent(0, MIB));
+    rack().overwrite(old, new VolumeRange(0, MIB));
 
     assertThat(lumeo("migration finish rack:books"))
         .contains("is now rack:lower/books, at iscsi://rack.example/", "1 MiB transferred");
@@ -172,10 +172,10 @@ class ThirdSystemTest {
   @Test
   void aCommandFinishesWhatTheAgentOfAServerCarriesToADirectory() throws Exception {
     serve("");
-    rack().overwrite(books(), new Extent(0, MIB));
+    rack().overwrite(books(), new VolumeRange(0, MIB));
     assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent will transfer");
     eventually(() -> api.list("/migrations").getFirst().get("copiedUpTo") != null);
-    rack().overwrite(books(), new Extent(0, 2 * MIB));
+    rack().overwrite(books(), new VolumeRange(0, 2 * MIB));
 
     assertThat(run("migration finish rack:books").output())
         .contains("is now %s/backup:books".formatted(directory));
@@ -190,7 +190,7 @@ class ThirdSystemTest {
   void restMovesAVolumeAndRunsNoCommand() throws Exception {
     serve("");
     var old = books();
-    rack().overwrite(old, new Extent(0, MIB));
+    rack().overwrite(old, new VolumeRange(0, MIB));
     var wanted =
         "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"%s\", \"pool\": \"lower\"%s}";
     var lower = wanted.formatted("rack", "");
@@ -210,7 +210,7 @@ class ThirdSystemTest {
     assertThat(api.ask("GET", path, "")).containsEntry("state", "copying");
 
     var task = finishInTheBackground(path);
-    rack().overwrite(old, new Extent(0, 2 * MIB));
+    rack().overwrite(old, new VolumeRange(0, 2 * MIB));
     rack().setOpen(old, false);
     eventually(() -> !"running".equals(api.ask("GET", task, "").get("state")));
 
@@ -282,7 +282,7 @@ class ThirdSystemTest {
   @Test
   void restCopiesASnapshotOnlyForAnAdministrator() throws Exception {
     serve("  - {name: own, kind: pool, directory: %s/pool}\n".formatted(directory));
-    rack().overwrite(books(), new Extent(0, MIB));
+    rack().overwrite(books(), new VolumeRange(0, MIB));
     api.ask(
         "POST",
         RACK + "/snapshots",

@@ -5,16 +5,16 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Denied;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.TimedOut;
-import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.TimedOut;
+import io.lumeo.storage.StorageSystemException.Unreachable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,31 +107,31 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     return HostCommand.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
   }
 
-  Answer ask(List<String> line) throws StorageFailure {
+  Answer ask(List<String> line) throws StorageSystemException {
     return ask(query(line));
   }
 
-  Answer ask(HostCommand query) throws StorageFailure {
+  Answer ask(HostCommand query) throws StorageSystemException {
     return Answer.parse(query.program(), expectSuccess(query));
   }
 
   /// Returns a client with these commands prefetched; see [CommandRunner#prefetch].
-  CephClient ahead(List<HostCommand> batch) throws StorageFailure {
+  CephClient ahead(List<HostCommand> batch) throws StorageSystemException {
     return call(() -> new CephClient(commands.prefetch(batch), settings));
   }
 
   /// Runs a command and returns its result regardless of the exit status.
-  CommandResult run(HostCommand command) throws StorageFailure {
+  CommandResult run(HostCommand command) throws StorageSystemException {
     return call(() -> commands.run(command));
   }
 
   /// Runs a command and returns its output. A non-zero status or truncated output is an error.
-  String expectSuccess(HostCommand command) throws StorageFailure {
+  String expectSuccess(HostCommand command) throws StorageSystemException {
     return output(command, run(command));
   }
 
   /// Like [#expectSuccess], for a command that has already run.
-  String output(HostCommand command, CommandResult result) throws StorageFailure {
+  String output(HostCommand command, CommandResult result) throws StorageSystemException {
     if (!result.succeeded()) {
       throw failed(command, result);
     }
@@ -143,7 +143,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     return result.stdout();
   }
 
-  StorageFailure failed(HostCommand command, CommandResult result) {
+  StorageSystemException failed(HostCommand command, CommandResult result) {
     if (INTERRUPTED.contains(result.exitCode())) {
       return new CommandFailed(
           "%s on %s was interrupted by a signal; Ceph reported no error"
@@ -198,7 +198,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     T make() throws HostCommandException, InterruptedException;
   }
 
-  private <T> T call(Call<T> call) throws StorageFailure {
+  private <T> T call(Call<T> call) throws StorageSystemException {
     try {
       return call.make();
     } catch (HostCommandException e) {

@@ -2,7 +2,7 @@ package io.lumeo.ceph;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
@@ -39,14 +39,14 @@ public final class CephDriver implements StorageDriver {
   }
 
   @Override
-  public boolean isOnThisHost() {
+  public boolean isConfiguredLocally() {
     return Files.exists(Path.of(USUAL_CONF));
   }
 
   /// Another host or file may refer to the same cluster, but only a query could show that. Listing
   /// a cluster twice is safer than skipping one.
   @Override
-  public boolean isThatOfThisHost(Map<String, String> options) {
+  public boolean matchesLocalSystem(Map<String, String> options) {
     try {
       return !options.containsKey("client")
           && Files.isSameFile(
@@ -59,7 +59,7 @@ public final class CephDriver implements StorageDriver {
   @Override
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageFailure {
+      throws StorageSystemException {
     return open(name, options, state, clock, VolumeInspector.NONE);
   }
 
@@ -70,7 +70,7 @@ public final class CephDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeInspector host)
-      throws StorageFailure {
+      throws StorageSystemException {
     var settings = CephSettings.of(name, options);
     return new CephSystem(
         name,
@@ -84,7 +84,7 @@ public final class CephDriver implements StorageDriver {
   /// Opens a cluster through the given host, ignoring the `client` and `privileges` options.
   ///
   /// @param inspector inspects volumes on that host
-  /// @throws StorageFailure if an option is invalid
+  /// @throws StorageSystemException if an option is invalid
   public static StorageSystem on(
       CommandRunner host,
       String name,
@@ -92,7 +92,7 @@ public final class CephDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeInspector inspector)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new CephSystem(
         name,
         new CephClient(host, CephSettings.of(name, options)),

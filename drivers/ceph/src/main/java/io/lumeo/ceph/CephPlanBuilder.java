@@ -3,13 +3,13 @@ package io.lumeo.ceph;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
@@ -74,7 +74,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageFailure {
+  protected VolumeRef volume(String uuid) throws StorageSystemException {
     var there = at(uuid).listing;
     return there.ref(there.get(uuid));
   }
@@ -85,12 +85,12 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   @Override
-  protected boolean isInNativeTrash(String uuid) throws StorageFailure {
+  protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
     return listing.get(uuid).image().inCephsTrash();
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageFailure {
+  protected void checkRemovable(String uuid) throws StorageSystemException {
     var item = listing.get(uuid);
     if (!item.isRemovable()) {
       throw new Refused(
@@ -102,7 +102,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   @Override
-  protected void update(VolumeUpdate update) throws StorageFailure {
+  protected void update(VolumeUpdate update) throws StorageSystemException {
     var item = touch(update.uuid());
     var name = update.storedName();
     var old = item.label();
@@ -145,7 +145,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   /// Ceph's snapshots cannot outlive their image, so an image with snapshots is emptied and hidden,
   /// and removed with the last of them.
   @Override
-  protected CephPlanBuilder remove(String uuid) throws StorageFailure {
+  protected CephPlanBuilder remove(String uuid) throws StorageSystemException {
     var item = touch(uuid);
     var image = item.image();
     if (image.inCephsTrash()) {
@@ -159,7 +159,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     } else {
       label(item, Label.hiding(uuid));
       new SizePlans(this, witness).shrink(item, 0);
-      renameInCeph(item, "lumeo-deleted-" + id().brief());
+      renameInCeph(item, "lumeo-deleted-" + id().shortId());
       note("its snapshots are kept, under an empty image that only rbd shows");
     }
     return expect("'%s' is removed", item.name()).note("this cannot be undone");
@@ -193,7 +193,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   // --- validation
 
   /// Records that the plan reads or changes a volume, and returns it.
-  Item touch(String uuid) throws StorageFailure {
+  Item touch(String uuid) throws StorageSystemException {
     var item = listing.get(uuid);
     addVolume(uuid);
     sheet.touched.add(item);
@@ -202,16 +202,16 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   /// Like [#touch], for a volume that Ceph's tools must find by name.
-  Item usable(String uuid) throws StorageFailure {
+  Item usable(String uuid) throws StorageSystemException {
     var item = touch(uuid);
     if (item.image().inCephsTrash()) {
-      OwnTags.checkNotInTrash(item.tags());
+      VolumeTags.checkNotInTrash(item.tags());
     }
     return item;
   }
 
   /// Like [#touch], for an image that will be written.
-  Item writable(String uuid) throws StorageFailure {
+  Item writable(String uuid) throws StorageSystemException {
     checkWritable(uuid);
     return touch(uuid);
   }
@@ -221,17 +221,17 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   /// Returns a name unique to this plan. An interrupted plan can thus find what it created, and no
   /// volume gets its final name before its label.
   String temporaryName() {
-    return "lumeo-new-" + id().brief() + "-" + ++sheet.temporaryNames;
+    return "lumeo-new-" + id().shortId() + "-" + ++sheet.temporaryNames;
   }
 
   /// The label of a new image or snapshot. Its uuid is the same whenever the plan is built again.
-  Label newLabel(Naming naming) {
+  Label newLabel(NameAndTags naming) {
     var tags = new TreeSet<>(naming.tags());
     tags.remove(Item.PROTECTED);
-    var key = id() + "/" + OwnTags.originIn(tags).orElse("") + "@" + naming.storedName();
+    var key = id() + "/" + VolumeTags.originIn(tags).orElse("") + "@" + naming.storedName();
     var uuid = UUID.nameUUIDFromBytes(key.getBytes(UTF_8)).toString();
     addVolume(uuid);
-    return new Label(tags, uuid, null, id().moment(), false);
+    return new Label(tags, uuid, null, id().timestamp(), false);
   }
 
   // --- steps
@@ -289,7 +289,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
         Stream.concat(Stream.of(verb, Label.OBJECT), Stream.of(arguments)).toArray(String[]::new));
   }
 
-  private void renameInCeph(Item item, String name) throws StorageFailure {
+  private void renameInCeph(Item item, String name) throws StorageSystemException {
     var _ = item.spec();
     rename(item.path(), item.key(), "rename '%s' to '%s'".formatted(item.name(), name), name, true);
   }
@@ -338,7 +338,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   /// @throws OutOfSpace if the pool is full and a step would block
-  Draft<Step> finish(String system, Change change, long sequence) throws OutOfSpace {
+  ExecutablePlan<Step> finish(String system, Change change, long sequence) throws OutOfSpace {
     var namespace = listing.namespace();
     if (!(change instanceof Change.ExtendPoolData)) {
       checkRoom();

@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.TimedOut;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.TimedOut;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,11 +66,11 @@ final class CephReader {
     this.dataPools = new Facts(directory.resolve("data-pools"));
   }
 
-  OsdMap osdMap() throws StorageFailure {
+  OsdMap osdMap() throws StorageSystemException {
     return OsdMap.of(client.ask(client.ceph("osd", "dump")));
   }
 
-  Figures figures() throws StorageFailure {
+  Figures figures() throws StorageSystemException {
     var df = CephClient.query(client.ceph("df"));
     var health = CephClient.query(client.ceph("health", "detail"));
     var host = client.ahead(List.of(df, health));
@@ -87,7 +87,7 @@ final class CephReader {
   }
 
   /// Empty if no manager responds or the user lacks manager capabilities.
-  private Optional<Answer> sums() throws StorageFailure {
+  private Optional<Answer> sums() throws StorageSystemException {
     var query = CephClient.query(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER);
     try {
       var result = client.run(query);
@@ -102,7 +102,7 @@ final class CephReader {
   /// Returns the namespaces of the managed pools.
   ///
   /// @param warnings receives a message for each one skipped
-  List<Namespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageFailure {
+  List<Namespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageSystemException {
     var wanted = client.settings().pools();
     for (var name : wanted) {
       if (map.pool(name).isEmpty()) {
@@ -148,7 +148,7 @@ final class CephReader {
 
   /// Reads only the images of these paths, at a few processes each. Snapshot labels are read only
   /// for the named snapshots.
-  Listing read(OsdMap map, Namespace namespace, List<String> paths) throws StorageFailure {
+  Listing read(OsdMap map, Namespace namespace, List<String> paths) throws StorageSystemException {
     var images = new ArrayList<Image>();
     var labels = new HashMap<String, Label>();
     for (var name : paths.stream().map(Item::imageIn).distinct().toList()) {
@@ -178,7 +178,7 @@ final class CephReader {
 
   /// Rereads these items of a listing. For an item that `rbd` cannot find by name, only the label
   /// is reread.
-  Listing readAgain(OsdMap map, Listing seen, List<Item> items) throws StorageFailure {
+  Listing readAgain(OsdMap map, Listing seen, List<Item> items) throws StorageSystemException {
     var namespace = seen.namespace();
     var paths = items.stream().filter(Item::isFoundByPath).map(Item::path).toList();
     var all = new ArrayList<>(read(map, namespace, paths).all());
@@ -190,7 +190,7 @@ final class CephReader {
     return new Listing(namespace, all, List.of(), seen.unreadable(), seen.isNameBeside());
   }
 
-  private Label label(Namespace namespace, String key) throws StorageFailure {
+  private Label label(Namespace namespace, String key) throws StorageSystemException {
     var command = HostCommand.of(client.rados(namespace, "getomapval", Label.OBJECT, key));
     var result = client.run(command);
     if (NO_KEY.matcher(result.stdout() + result.stderr()).find()) {
@@ -204,7 +204,7 @@ final class CephReader {
   }
 
   /// Lists an entire namespace, which opens every image.
-  Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
+  Listing list(OsdMap map, Namespace namespace) throws StorageSystemException {
     if (!client.settings().looksAfter(namespace.pool())) {
       return Listing.empty(namespace);
     }
@@ -253,7 +253,7 @@ final class CephReader {
 
   private List<Image> withDataPools(
       OsdMap map, Namespace namespace, List<Image> images, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (!map.mayHaveDataPool(namespace.pool())) {
       return images;
     }
@@ -281,7 +281,7 @@ final class CephReader {
 
   /// Returns the data pool for a pool's new images, if it is a different pool.
   Optional<OsdMap.RadosPool> defaultDataPool(OsdMap map, OsdMap.RadosPool pool)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (map.mayHaveDataPool(pool)) {
       for (var option : client.ask(client.rbd("config", "pool", "list", pool.name())).each()) {
         if (option.at("name").text().equals("rbd_default_data_pool")) {
@@ -297,7 +297,7 @@ final class CephReader {
     return command.withTimeout(LISTING).withOutputLimit(1 << 30);
   }
 
-  private List<Image> trashed(Namespace namespace, Answer rows) throws StorageFailure {
+  private List<Image> trashed(Namespace namespace, Answer rows) throws StorageSystemException {
     var names = new LinkedHashMap<String, String>();
     for (var row : rows.each()) {
       names.put(row.at("id").text(), row.at("name").text());
@@ -321,7 +321,7 @@ final class CephReader {
     return images;
   }
 
-  private Answer infoById(Namespace namespace, String id) throws StorageFailure {
+  private Answer infoById(Namespace namespace, String id) throws StorageSystemException {
     return askUnlessGone(
         client.rbd(
             "info",
@@ -334,7 +334,7 @@ final class CephReader {
   }
 
   /// Returns the known creation times of snapshots taken by other tools, by key.
-  Map<String, Instant> snapshotTimes(Listing listing) throws StorageFailure {
+  Map<String, Instant> snapshotTimes(Listing listing) throws StorageSystemException {
     var images = new LinkedHashMap<String, Image>();
     listing.all().stream()
         .filter(it -> it.isSnapshot() && it.label().createdAt() == null && it.isAddressable())
@@ -354,7 +354,7 @@ final class CephReader {
     return times;
   }
 
-  private Map<String, Long> snapshotTimes(Namespace namespace, Image image) throws StorageFailure {
+  private Map<String, Long> snapshotTimes(Namespace namespace, Image image) throws StorageSystemException {
     var times = new HashMap<String, Long>();
     for (var row : askUnlessGone(client.rbd("snap", "ls", namespace.spec(image.name()))).each()) {
       times.put(
@@ -367,7 +367,7 @@ final class CephReader {
   /// Returns the size of the objects written since the previous snapshot, by key, from `rbd du`.
   ///
   /// @param warnings receives a message for each image with an invalid object map
-  Map<String, Long> written(Namespace namespace, Consumer<String> warnings) throws StorageFailure {
+  Map<String, Long> written(Namespace namespace, Consumer<String> warnings) throws StorageSystemException {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
     var query = large(CephClient.query(du));
@@ -390,12 +390,12 @@ final class CephReader {
   }
 
   /// Returns `rbd info`; absent if the image does not exist.
-  Answer info(Item item) throws StorageFailure {
+  Answer info(Item item) throws StorageSystemException {
     return askUnlessGone(client.rbd("info", item.spec()));
   }
 
   /// The addresses of the clients that have an image open for writing.
-  List<String> watchers(Item image) throws StorageFailure {
+  List<String> watchers(Item image) throws StorageSystemException {
     var addresses = new ArrayList<String>();
     for (var watcher : client.ask(client.rbd("status", image.spec())).at("watchers").each()) {
       addresses.add(watcher.at("address").text());
@@ -407,7 +407,7 @@ final class CephReader {
   ///
   /// @param quickly whether to trust the object map instead of checking every object
   boolean isUnchangedSince(Namespace namespace, String image, String snapshot, boolean quickly)
-      throws StorageFailure {
+      throws StorageSystemException {
     var diff =
         new ArrayList<>(client.rbd("diff", "--from-snap=" + snapshot, namespace.spec(image)));
     if (quickly) {
@@ -416,12 +416,12 @@ final class CephReader {
     return client.ask(CephClient.query(diff).withTimeout(LISTING)).each().isEmpty();
   }
 
-  private Answer askUnlessGone(List<String> line) throws StorageFailure {
+  private Answer askUnlessGone(List<String> line) throws StorageSystemException {
     return Answer.parse("rbd", unlessGone(client, CephClient.query(line)).orElse(""));
   }
 
   private static Optional<String> unlessGone(CephClient host, HostCommand command)
-      throws StorageFailure {
+      throws StorageSystemException {
     try {
       return Optional.of(host.expectSuccess(command));
     } catch (NotFound _) {

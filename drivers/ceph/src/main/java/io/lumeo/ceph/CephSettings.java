@@ -3,8 +3,8 @@ package io.lumeo.ceph;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.content.VolumeInspector;
 import java.util.List;
 import java.util.Map;
@@ -79,8 +79,8 @@ record CephSettings(
   }
 
   /// Volumes are inspected on the host that runs the Ceph tools.
-  VolumeInspector inspector(VolumeInspector here) throws StorageFailure {
-    return client.isEmpty() && !sudo ? here : here.on(client.isEmpty() ? null : client, sudo);
+  VolumeInspector inspector(VolumeInspector here) throws StorageSystemException {
+    return client.isEmpty() && !sudo ? here : here.forHost(client.isEmpty() ? null : client, sudo);
   }
 
   /// Returns the options that are set, under the names that Ceph and QEMU use.

@@ -3,14 +3,14 @@ package io.lumeo.ceph;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.TimedOut;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.TimedOut;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.StepFailed;
-import io.lumeo.storage.plan.StepRunner;
+import io.lumeo.storage.plan.StepFailedException;
+import io.lumeo.storage.plan.PlanStepRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /// Listing a namespace opens every image in it. A new plan, which was just revalidated, therefore
 /// relies on exit statuses and lists only after a failure. A resumed plan, or one whose [Lease] has
 /// expired, lists before every step.
-final class CephStepRunner implements StepRunner<Step> {
+final class CephStepRunner implements PlanStepRunner<Step> {
   /// A little longer than the limit in the step itself.
   private static final Duration AT_ONCE = Duration.ofMinutes(1);
 
@@ -39,7 +39,7 @@ final class CephStepRunner implements StepRunner<Step> {
   private final CephReader reader;
   private final Directory directory;
   private final OsdMap map;
-  private final Draft<Step> draft;
+  private final ExecutablePlan<Step> draft;
   private final List<Lease> leases;
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
@@ -57,7 +57,7 @@ final class CephStepRunner implements StepRunner<Step> {
       Directory directory,
       OsdMap map,
       List<Listing> seen,
-      Draft<Step> draft,
+      ExecutablePlan<Step> draft,
       List<Lease> leases,
       boolean isResumed) {
     this.client = client;
@@ -72,15 +72,15 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public void look() throws StorageFailure {
+  public void refresh() throws StorageSystemException {
     for (var entry : listings.entrySet()) {
       entry.setValue(directory.list(map, entry.getValue().namespace()));
     }
   }
 
-  /// Rereads a step's images until a read completes under fresh leases, since a [#look] may have
+  /// Rereads a step's images until a read completes under fresh leases, since a [#refresh] may have
   /// outlasted them. No other Lumeo instance can then change them before the step starts.
-  private void confirm(Step step) throws StorageFailure {
+  private void confirm(Step step) throws StorageSystemException {
     var seen =
         step.targets().stream().map(Step.Target::namespace).distinct().map(this::listing).toList();
     var items = concerned(step);
@@ -121,7 +121,7 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   /// Renews the leases and returns whether any had to be reacquired.
-  private boolean renew() throws StorageFailure {
+  private boolean renew() throws StorageSystemException {
     boolean wasOld = false;
     for (var lease : leases) {
       wasOld |= lease.renew();
@@ -138,17 +138,17 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public boolean isRepeated(Step step) {
+  public boolean isRerunOnResume(Step step) {
     return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.REPEATABLE;
   }
 
   @Override
-  public boolean canBeTakenBack(Step step) {
+  public boolean isReversible(Step step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean isToBeEnded(Step step) {
+  public boolean mustComplete(Step step) {
     return step.action() == Step.Action.ROLL_BACK
         || step.action() == Step.Action.SHRINK
         || isHalfRemoved(step);
@@ -183,10 +183,10 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public boolean isToBeSeen(Step step) {
+  public boolean hasVisibleEffect(Step step) {
     return step.action() == Step.Action.SNAPSHOT_AT_ONCE
         ? !concerned(step).isEmpty()
-        : isToBeEnded(step) || isDone(step);
+        : mustComplete(step) || isDone(step);
   }
 
   private Optional<Item> find(Step step) {
@@ -196,7 +196,7 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public boolean isMoot() {
+  public boolean isObsolete() {
     var steps = draft.steps().stream().filter(step -> !step.key().isEmpty()).toList();
     return !steps.isEmpty()
         && steps.stream()
@@ -206,12 +206,12 @@ final class CephStepRunner implements StepRunner<Step> {
   /// Commands use names, which may now refer to another image. The image may also be held or in
   /// use.
   @Override
-  public Optional<String> hindrance(Step step) throws StorageFailure {
+  public Optional<String> blockingReason(Step step) throws StorageSystemException {
     isStale |= renew();
     if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
     }
-    look();
+    refresh();
     confirm(step);
     var item =
         find(step)
@@ -224,10 +224,10 @@ final class CephStepRunner implements StepRunner<Step> {
     if (isOvertaken(step, item.get()) && !isSuperseded(step)) {
       return Optional.of("'%s' has changed since the plan was created".formatted(step.path()));
     }
-    if (step.action() == Step.Action.REMOVE && OwnTags.isHeld(item.get().tags())) {
+    if (step.action() == Step.Action.REMOVE && VolumeTags.isHeld(item.get().tags())) {
       return Optional.of("'%s' now has a hold".formatted(step.path()));
     }
-    if (isToBeEnded(step) && !reader.watchers(item.get()).isEmpty()) {
+    if (mustComplete(step) && !reader.watchers(item.get()).isEmpty()) {
       return Optional.of("'%s' is in use".formatted(step.path()));
     }
     return Optional.empty();
@@ -256,7 +256,7 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public void run(Step step, ProgressMonitor progress) throws StepFailed, StorageFailure {
+  public void run(Step step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
     if (isSuperseded(step)) {
       return;
     }
@@ -269,7 +269,7 @@ final class CephStepRunner implements StepRunner<Step> {
     }
     var result = client.run(command);
     if (!result.succeeded()) {
-      throw new StepFailed(client.failed(command, result));
+      throw new StepFailedException(client.failed(command, result));
     }
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
       checkOneInstant(step);
@@ -291,8 +291,8 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   /// The rollback may have completed after Lumeo exited, and the image may have been used since.
-  private void keepWhatIsThere(Step step) throws StorageFailure {
-    var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).brief();
+  private void keepWhatIsThere(Step step) throws StorageSystemException {
+    var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).shortId();
     if (listing(step).byPath(path).isEmpty()) {
       client.expectSuccess(
           HostCommand.of(client.rbd("snap", "create", "--no-progress", spec(step, path))));
@@ -302,14 +302,14 @@ final class CephStepRunner implements StepRunner<Step> {
             .formatted(spec(step, path)));
   }
 
-  private void checkOneInstant(Step step) throws StepFailed, StorageFailure {
+  private void checkOneInstant(Step step) throws StepFailedException, StorageSystemException {
     int last = step.targets().size() - 1;
     for (var target :
         step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
       var names = target.path().split("@", 2);
       if (!reader.isUnchangedSince(
           listing(target.namespace()).namespace(), names[0], names[1], true)) {
-        throw new StepFailed(
+        throw new StepFailedException(
             new Busy(
                 ("'%s' was written while the snapshots were taken, so they are"
                     + " inconsistent; freeze it on its client, for example with a policy hook")
@@ -319,7 +319,7 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   /// Ids are never reused, so a leftover label is harmless. A full pool would block.
-  private void forget(Listing listing, String key) throws StorageFailure {
+  private void forget(Listing listing, String key) throws StorageSystemException {
     var namespace = listing.namespace();
     boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
@@ -330,20 +330,20 @@ final class CephStepRunner implements StepRunner<Step> {
 
   /// Keeps created volumes that have since received a hold.
   @Override
-  public void takeBack(Step step) throws StorageFailure {
+  public void rollBack(Step step) throws StorageSystemException {
     confirm(step);
-    var free = concerned(step).stream().filter(it -> !OwnTags.isHeld(it.tags())).toList();
+    var free = concerned(step).stream().filter(it -> !VolumeTags.isHeld(it.tags())).toList();
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
       for (var snapshot : free) {
         client.expectSuccess(
             HostCommand.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
       }
-    } else if (isToBeSeen(step) && (!step.key().isEmpty() || !free.isEmpty())) {
+    } else if (hasVisibleEffect(step) && (!step.key().isEmpty() || !free.isEmpty())) {
       client.expectSuccess(command(step, step.undo()));
     }
   }
 
-  private HostCommand command(Step step, List<String> arguments) throws StorageFailure {
+  private HostCommand command(Step step, List<String> arguments) throws StorageSystemException {
     var line = new ArrayList<>(arguments);
     if (line.contains(Step.NEW_KEY)) {
       line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step));
@@ -355,7 +355,7 @@ final class CephStepRunner implements StepRunner<Step> {
     };
   }
 
-  private String keyOfNew(Step step) throws StorageFailure {
+  private String keyOfNew(Step step) throws StorageSystemException {
     var names = step.path().split("@", 2);
     var id = client.ask(client.rbd("info", spec(step, names[0]))).at("id").text();
     if (names.length == 1) {
@@ -379,7 +379,7 @@ final class CephStepRunner implements StepRunner<Step> {
 
   /// The plan already lists the uuids that it creates.
   @Override
-  public Collection<String> made() {
+  public Collection<String> createdVolumes() {
     return List.of();
   }
 

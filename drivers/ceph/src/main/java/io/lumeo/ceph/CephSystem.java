@@ -4,31 +4,31 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.BlockDeviceParts;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanEntry;
-import io.lumeo.storage.plan.PlanExecution;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The RBD images of one Ceph cluster as a [StorageSystem]. Thread-safe.
 final class CephSystem implements StorageSystem {
-  /// The polling limit of [#usage] and [#outline]. Starting `ceph` costs a third of a second of CPU
+  /// The polling limit of [#usage] and [#basicInventory]. Starting `ceph` costs a third of a second of CPU
   /// time, and the manager's statistics are seconds old anyway.
   private static final Duration FIGURES_LAST = Duration.ofSeconds(30);
 
@@ -98,7 +98,7 @@ final class CephSystem implements StorageSystem {
     this.clones = new ServedClones(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), Step.class);
     var dir = state.resolve("locks").resolve(name);
-    this.locks = new Locks(name, client, new ChangeLocks(dir), dir, machine, clock);
+    this.locks = new Locks(name, client, new PoolLockManager(dir), dir, machine, clock);
     this.clock = clock;
   }
 
@@ -110,16 +110,16 @@ final class CephSystem implements StorageSystem {
   // --- inventory
 
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     return look(true).inventory(name, client);
   }
 
   @Override
-  public Inventory outline() throws StorageFailure {
+  public Inventory basicInventory() throws StorageSystemException {
     return look(false).inventory(name, client);
   }
 
-  private Look look(boolean withSizes) throws StorageFailure {
+  private Look look(boolean withSizes) throws StorageSystemException {
     var now = clock.instant();
     var map = newMap();
     var poll = lastPoll;
@@ -136,13 +136,13 @@ final class CephSystem implements StorageSystem {
     return look;
   }
 
-  private Look anyLook() throws StorageFailure {
+  private Look anyLook() throws StorageSystemException {
     var look = lastLook;
     return look == null ? look(false) : look;
   }
 
   @Override
-  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
     var look = look(true);
     var inventory = look.inventory(name, client);
     var diagnosis =
@@ -152,7 +152,7 @@ final class CephSystem implements StorageSystem {
 
   /// Samples pools only.
   @Override
-  public List<UsageSample> usage() throws StorageFailure {
+  public List<UsageSample> usage() throws StorageSystemException {
     var namespaces = anyLook().pools();
     var poll = poll();
     return namespaces.stream()
@@ -163,7 +163,7 @@ final class CephSystem implements StorageSystem {
         .toList();
   }
 
-  private Poll poll() throws StorageFailure {
+  private Poll poll() throws StorageSystemException {
     var poll = lastPoll;
     var now = clock.instant();
     if (poll == null || isOld(poll.takenAt())) {
@@ -174,23 +174,23 @@ final class CephSystem implements StorageSystem {
   }
 
   /// Reads the current state of a volume.
-  private Item item(String uuid) throws StorageFailure {
+  private Item item(String uuid) throws StorageSystemException {
     return directory.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
   }
 
-  private OsdMap recentMap() throws StorageFailure {
+  private OsdMap recentMap() throws StorageSystemException {
     var recent = lastMap;
     return recent == null || isOld(recent.takenAt()) ? newMap() : recent.map();
   }
 
-  private OsdMap newMap() throws StorageFailure {
+  private OsdMap newMap() throws StorageSystemException {
     var map = reader.osdMap();
     lastMap = new Recent(clock.instant(), map);
     return map;
   }
 
   /// Uses the cached OSD map, unless a pool is full or the change concerns a quota.
-  private OsdMap mapFor(Change change) throws StorageFailure {
+  private OsdMap mapFor(Change change) throws StorageSystemException {
     var map = recentMap();
     boolean matters =
         change instanceof Change.ExtendPoolData
@@ -203,7 +203,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     var map = recentMap();
     var fields = new LinkedHashMap<String, @Nullable Object>();
     var listing = directory.read(map, List.of(uuid)).getFirst();
@@ -236,21 +236,21 @@ final class CephSystem implements StorageSystem {
 
   /// A client that has not written yet holds no lock, and only watches the image.
   @Override
-  public boolean isInUse(String volume) throws StorageFailure {
+  public boolean isInUse(String volume) throws StorageSystemException {
     return witness().user(item(volume)).isPresent();
   }
 
   // --- space
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return spaces(
         directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
   }
 
   /// Measures the images that have a matching snapshot.
   private List<SnapshotSpace> spaces(Listing listing, Predicate<Item> wanted, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var images =
         listing.all().stream()
             .filter(Item::isSnapshot)
@@ -273,7 +273,7 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var map = recentMap();
     if (volumes.stream().anyMatch(uuid -> directory.namespaceOf(map, uuid).isEmpty())) {
       look(false);
@@ -299,7 +299,7 @@ final class CephSystem implements StorageSystem {
   // --- content
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     var listings =
         directory.read(recentMap(), base == null ? List.of(snapshot) : List.of(snapshot, base));
     var newer = listings.getFirst().get(snapshot);
@@ -311,26 +311,26 @@ final class CephSystem implements StorageSystem {
 
   /// No client can write to an RBD snapshot.
   @Override
-  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     var found = item(snapshot);
-    return found.isSnapshot() ? List.of(new Extent(0, found.sizeBytes())) : List.of();
+    return found.isSnapshot() ? List.of(new VolumeRange(0, found.sizeBytes())) : List.of();
   }
 
   @Override
-  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     var item = item(volume);
-    BlockDeviceParts.checkAccess(item.name(), item.tags(), writable);
+    BlockDeviceRangeChannel.checkAccess(item.name(), item.tags(), writable);
     return new ImageParts(client, exports, item, parts, writable);
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 
-  private CloneInspector inspections() {
-    return new CloneInspector(
+  private CloneBasedInspector inspections() {
+    return new CloneBasedInspector(
         this,
         (inspection, clone, request, progress) ->
             clones.lookInto(inspection, item(clone.uuid()), request, progress),
@@ -342,17 +342,17 @@ final class CephSystem implements StorageSystem {
   // --- changes
 
   private PlanId newPlanId() {
-    return PlanId.at(clock.instant(), new SecureRandom());
+    return PlanId.generate(clock.instant(), new SecureRandom());
   }
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     return draftAnew(change, newPlanId(), mapFor(change)).draft().plan();
   }
 
-  private record Drafted(List<Listing> listings, Draft<Step> draft) {}
+  private record Drafted(List<Listing> listings, ExecutablePlan<Step> draft) {}
 
-  private Drafted draftAnew(Change change, PlanId id, OsdMap map) throws StorageFailure {
+  private Drafted draftAnew(Change change, PlanId id, OsdMap map) throws StorageSystemException {
     var subjects = Planner.subjects(change);
     var listings = directory.read(map, subjects);
     var witness = witness();
@@ -366,7 +366,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     var look = lastLook;
     if (look == null) {
       return StorageSystem.super.preview(change);
@@ -380,13 +380,13 @@ final class CephSystem implements StorageSystem {
     return draft(change, newPlanId(), look.map(), List.copyOf(listings.values()), witness).plan();
   }
 
-  private Witness witness() throws StorageFailure {
+  private Witness witness() throws StorageSystemException {
     return new Witness(reader, Mapping.read(client, recentMap().fsid()));
   }
 
-  private Draft<Step> draft(
+  private ExecutablePlan<Step> draft(
       Change change, PlanId id, OsdMap map, List<Listing> listings, Witness witness)
-      throws StorageFailure {
+      throws StorageSystemException {
     var drafting = new CephPlanBuilder(id, client, witness, locks.inspectorTag(), listings);
     new Planner(drafting, witness).plan(change);
     return drafting.finish(name, change, map.epoch());
@@ -395,14 +395,14 @@ final class CephSystem implements StorageSystem {
   /// Replans, and applies the plan only if it is unchanged. Changes to other images, which are
   /// frequent in a cluster, do not invalidate it.
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     if (!plan.system().equals(name)
-        || !PlanId.isOne(plan.id())
+        || !PlanId.isValid(plan.id())
         || !plan.pool().matches("[0-9a-f-]+")) {
       throw new NotFound("plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), name));
     }
     if (plan.isEmpty()) {
-      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     return locks.holding(
         directory.namespaces(mapFor(plan.change()), Planner.subjects(plan.change())),
@@ -410,8 +410,8 @@ final class CephSystem implements StorageSystem {
         leases -> run(plan, recentMap(), leases, progress));
   }
 
-  private Outcome run(Plan plan, OsdMap map, List<Lease> leases, ProgressMonitor progress)
-      throws StorageFailure {
+  private PlanOutcome run(Plan plan, OsdMap map, List<Lease> leases, ProgressMonitor progress)
+      throws StorageSystemException {
     var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
     var draft = again.draft();
     plan.checkSameAs(draft.plan());
@@ -420,25 +420,25 @@ final class CephSystem implements StorageSystem {
         || plan.change() instanceof Change.CompleteCopy) {
       lastPoll = null;
     }
-    var entry = PlanEntry.begin(new Draft<>(plan, draft.volumes(), draft.steps()), clock.instant());
+    var entry = PlanJournalEntry.begin(new ExecutablePlan<>(plan, draft.volumes(), draft.steps()), clock.instant());
     var runner =
         new CephStepRunner(client, reader, directory, map, again.listings(), draft, leases, false);
-    var outcome = new PlanExecution<>(runner, journal, progress, entry).run();
+    var outcome = new PlanExecutor<>(runner, journal, progress, entry).run();
     directory.follow(draft.steps());
     return outcome;
   }
 
   @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    return unfinished(outline());
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    return unfinishedPlans(basicInventory());
   }
 
   /// Returns journaled plans that no process is running, and the clones of killed inspections.
   @Override
-  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     var all = new ArrayList<UnfinishedPlan>();
     for (var half : journal.unfinished()) {
-      try (var idle = locks.local().takeIfFree(half.plan().pool(), name).orElse(null)) {
+      try (var idle = locks.local().tryAcquire(half.plan().pool(), name).orElse(null)) {
         if (idle != null) {
           journal.unfinished(half.plan().id()).ifPresent(all::add);
         }
@@ -460,34 +460,34 @@ final class CephSystem implements StorageSystem {
 
   private boolean mayBeLeftOver(Volume clone) {
     var made = clone.createdAt();
-    return clone.tags().contains(OwnTags.VERIFY)
+    return clone.tags().contains(VolumeTags.VERIFY)
         && (clone.tags().contains(locks.inspectorTag())
             || (made != null && made.plus(OTHERS_INSPECT).isBefore(clock.instant())));
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
-    if (CloneInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    if (CloneBasedInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
       return inspections().removeLeftover(plan);
     }
-    return resume(plan, progress, PlanExecution::finish);
+    return resume(plan, progress, PlanExecutor::resume);
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
-    return resume(plan, progress, PlanExecution::undo);
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    return resume(plan, progress, PlanExecutor::undo);
   }
 
   private interface Ending {
-    Outcome of(PlanExecution<Step> execution) throws StorageFailure;
+    PlanOutcome of(PlanExecutor<Step> execution) throws StorageSystemException;
   }
 
-  private Outcome resume(UnfinishedPlan half, ProgressMonitor progress, Ending ending)
-      throws StorageFailure {
+  private PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress, Ending ending)
+      throws StorageSystemException {
     var plan = half.plan();
-    var begun = journal.toResume(plan.id());
+    var begun = journal.loadForResume(plan.id());
     if (begun.isEmpty()) {
-      return Outcome.ended(plan.id());
+      return PlanOutcome.alreadyFinished(plan.id());
     }
     var map = newMap();
     var uuids =
@@ -501,9 +501,9 @@ final class CephSystem implements StorageSystem {
         directory.namespaces(map, uuids),
         true,
         leases -> {
-          var entry = journal.toResume(plan.id());
+          var entry = journal.loadForResume(plan.id());
           if (entry.isEmpty()) {
-            return Outcome.ended(plan.id());
+            return PlanOutcome.alreadyFinished(plan.id());
           }
           var runner =
               new CephStepRunner(
@@ -515,7 +515,7 @@ final class CephSystem implements StorageSystem {
                   entry.get().draft(),
                   leases,
                   true);
-          return ending.of(new PlanExecution<>(runner, journal, progress, entry.get()));
+          return ending.of(new PlanExecutor<>(runner, journal, progress, entry.get()));
         });
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayDeque;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// Plans the creation of images, snapshots, clones and replicated snapshots.
 record CreationPlans(CephPlanBuilder draft, Witness witness) {
-  void volume(Change.CreateVolume change) throws StorageFailure {
+  void volume(Change.CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -28,7 +28,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     draft.publish(path, change.name(), label);
   }
 
-  private void create(String path, String name, long sizeBytes) throws StorageFailure {
+  private void create(String path, String name, long sizeBytes) throws StorageSystemException {
     var pool = draft.listing().namespace().pool();
     if (!draft.client().settings().looksAfter(pool)) {
       throw new Refused(
@@ -53,7 +53,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     }
   }
 
-  void snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
+  void snapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
     var all = new ArrayList<Wanted>();
     for (var change : changes) {
       if (change.store() != null) {
@@ -98,7 +98,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
   /// Ceph's group snapshots cannot be cloned before release 19, so this takes ordinary snapshots in
   /// sequence. They are consistent if no image but the last is written meanwhile. Locally mounted
   /// images are frozen; the others are compared afterwards, and one that is in use comes last.
-  private void takeAtOnce(List<Wanted> all) throws StorageFailure {
+  private void takeAtOnce(List<Wanted> all) throws StorageSystemException {
     var frozen = new ArrayList<Step.Target>();
     var others = new ArrayDeque<Step.Target>();
     var line = new ArrayList<String>();
@@ -130,14 +130,14 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
             draft.client().rbd("snap", "rm", "--no-progress")));
   }
 
-  void cloneOf(Change.CreateClone change) throws StorageFailure {
+  void cloneOf(Change.CreateClone change) throws StorageSystemException {
     if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
 
     var source = draft.usable(change.source());
     var label = draft.newLabel(draft.newClone(change));
-    if (CloneInspector.isOfInspection(change)) {
+    if (CloneBasedInspector.isInspectionClone(change)) {
       label.tags().add(draft.inspectorTag());
     }
     var path = draft.temporaryName();
@@ -182,12 +182,12 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
 
   /// The replicated snapshots of a volume belong to one hidden image, which also receives the next.
   /// If that image no longer matches the base, a clone of the base is used instead.
-  void beginCopy(Change.BeginCopy change) throws StorageFailure {
+  void beginCopy(Change.BeginCopy change) throws StorageSystemException {
 
     var made = draft.newLabel(draft.newCopy(change));
     var label = new Label(made.tags(), made.uuid(), change.name(), made.createdAt(), false);
 
-    var path = "lumeo-copies-" + draft.id().brief();
+    var path = "lumeo-copies-" + draft.id().shortId();
     if (change.base() == null) {
 
       create(path, change.name(), change.sizeBytes());
@@ -196,7 +196,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     }
     var base = draft.usable(change.base());
 
-    var copied = OwnTags.copiedIn(base.tags());
+    var copied = VolumeTags.copySourceIn(base.tags());
 
     var image = draft.listing().imageOf(base);
     if (copied.isPresent() && Listing.isHidden(image) && witness.isImageStill(base)) {
@@ -211,15 +211,15 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  void sealCopy(String uuid, boolean complete) throws StorageFailure {
+  void sealCopy(String uuid, boolean complete) throws StorageSystemException {
     var image = draft.usable(uuid);
     var tags = new TreeSet<>(image.label().tags());
-    if (!OwnTags.isArriving(tags)) {
+    if (!VolumeTags.isIncompleteCopy(tags)) {
       draft.note("'%s' is not an incoming replicated snapshot", image.name());
       return;
     }
     if (complete) {
-      tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
+      tags.removeIf(tag -> VolumeTags.isIncompleteCopy(List.of(tag)));
     }
     if (image.isSnapshot()) {
       draft.label(image, image.label().withTags(tags));
@@ -229,7 +229,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     var path = temporarySnapshot(image);
     take(image, path, image.name());
     draft.publish(
-        path, image.name(), new Label(tags, image.uuid(), null, draft.id().moment(), false));
+        path, image.name(), new Label(tags, image.uuid(), null, draft.id().timestamp(), false));
     draft.label(image, Label.hiding(null));
     draft.expect("'%s' is a read-only snapshot", image.name());
   }

@@ -5,9 +5,9 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /// Reports a cluster's problems: Ceph's own health checks, and risks that Ceph does not report. Not
 /// thread-safe.
-record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector problems) {
+record Diagnosis(CephClient client, Look look, RemedyAdvisor advisor, ProblemCollector problems) {
   /// The detail lines shown per check; `ceph health detail` has the rest.
   private static final int DETAILS_SHOWN = 3;
 
@@ -52,7 +52,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
 
   /// @param versions the output of `ceph versions`
   /// @param unused the last access time of each unused image, by uuid
-  CheckResult of(Answer versions, Map<String, Instant> unused) throws StorageFailure {
+  HealthCheckResult of(Answer versions, Map<String, Instant> unused) throws StorageSystemException {
     look.figures().checks().stream()
         .filter(check -> !SAID_ELSEWHERE.contains(check.code()) && !isOfShownPools(check))
         .forEach(this::check);
@@ -66,8 +66,8 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
       var pool = advisor.inventory().pool(namespace.uuid()).orElseThrow();
       if (!namespace.name().isEmpty()) {
         // A namespace shares its pool's statistics, which would raise one alert per tenant.
-        problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
-        problems.ruleOut(ProblemCode.POOL_OUT_OF_SPACE, pool.uuid());
+        problems.exempt(ProblemCode.POOL_DATA_FULL, pool.uuid());
+        problems.exempt(ProblemCode.POOL_OUT_OF_SPACE, pool.uuid());
       } else if (namespace.pool().isReplicated()) {
         replicas(namespace.pool(), pool);
       }
@@ -197,7 +197,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
                 List.of(run("When maintenance is finished, run: {command}", "osd", "unset", flag))));
   }
 
-  private void versions(Answer daemons) throws StorageFailure {
+  private void versions(Answer daemons) throws StorageSystemException {
     var counts = new TreeSet<String>();
     for (var version : daemons.names()) {
       counts.add(

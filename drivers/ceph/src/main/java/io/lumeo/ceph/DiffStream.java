@@ -3,8 +3,8 @@ package io.lumeo.ceph;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class DiffStream implements AutoCloseable {
 
   private long dataEnd;
 
-  DiffStream(CephClient client, Diffs.Range range) throws StorageFailure {
+  DiffStream(CephClient client, Diffs.Range range) throws StorageSystemException {
     this.range = range;
     try {
       pipe = Pipe.open();
@@ -77,7 +77,7 @@ final class DiffStream implements AutoCloseable {
   }
 
   /// Reads into a zero-filled array.
-  void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageFailure {
+  void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageSystemException {
     position = offset + lengthBytes;
     try {
       while (dataFrom < position) {
@@ -100,7 +100,7 @@ final class DiffStream implements AutoCloseable {
     }
   }
 
-  private void nextRecord() throws IOException, StorageFailure {
+  private void nextRecord() throws IOException, StorageSystemException {
     byte tag = next(1).get();
     switch (tag) {
       case 'f', 't' -> in.skipNBytes(Integer.toUnsignedLong(next(Integer.BYTES).getInt()));
@@ -132,14 +132,14 @@ final class DiffStream implements AutoCloseable {
   }
 
   /// Returns the command's error if it failed, otherwise the parse error.
-  private StorageFailure failure(IOException seen) {
+  private StorageSystemException failure(IOException seen) {
     try {
       if (seen instanceof EOFException && in.read() < 0) {
         export.get();
       }
       return broken(seen);
     } catch (ExecutionException | IOException e) {
-      return e.getCause() instanceof StorageFailure failure ? failure : broken(seen);
+      return e.getCause() instanceof StorageSystemException failure ? failure : broken(seen);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return broken(seen);
@@ -148,7 +148,7 @@ final class DiffStream implements AutoCloseable {
     }
   }
 
-  private StorageFailure broken(IOException cause) {
+  private StorageSystemException broken(IOException cause) {
     return new CommandFailed(
         "cannot read the export of %s: %s".formatted(range.spec(), cause.getMessage()), cause);
   }

@@ -2,11 +2,11 @@ package io.lumeo.ceph;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +32,7 @@ record Diffs(CephClient client) {
   }
 
   /// Returns the smallest range that covers all differences between a snapshot and a base.
-  static Range range(Item snapshot, @Nullable Item base) throws StorageFailure {
+  static Range range(Item snapshot, @Nullable Item base) throws StorageSystemException {
     var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
     return older == null
         ? new Range(snapshot.spec(), "", 0)
@@ -48,7 +48,7 @@ record Diffs(CephClient client) {
 
   /// Ceph compares only with an older snapshot of the same image. Against any other base, all that
   /// the snapshot holds counts as written, and all else that the base holds as emptied.
-  Delta delta(Item snapshot, @Nullable Item base) throws StorageFailure {
+  SnapshotDelta delta(Item snapshot, @Nullable Item base) throws StorageSystemException {
     for (var item : base == null ? List.of(snapshot) : List.of(snapshot, base)) {
       if (!item.isSnapshot()) {
         throw new Unsupported(
@@ -62,13 +62,13 @@ record Diffs(CephClient client) {
       return own;
     }
     var held =
-        base == null ? List.<Extent>of() : diff(range(base, null), snapshot.sizeBytes()).written();
-    return new Delta(own.written(), Extent.subtract(held, own.written()));
+        base == null ? List.<VolumeRange>of() : diff(range(base, null), snapshot.sizeBytes()).written();
+    return new SnapshotDelta(own.written(), VolumeRange.subtract(held, own.written()));
   }
 
-  private Delta diff(Range range, long sizeBytes, String... options) throws StorageFailure {
-    var written = new ArrayList<Extent>();
-    var emptied = new ArrayList<Extent>();
+  private SnapshotDelta diff(Range range, long sizeBytes, String... options) throws StorageSystemException {
+    var written = new ArrayList<VolumeRange>();
+    var emptied = new ArrayList<VolumeRange>();
     var query =
         CephClient.query(range.line(client, "diff", options))
             .withTimeout(CephClient.LONG)
@@ -76,7 +76,7 @@ record Diffs(CephClient client) {
     long end = 0;
     for (var row : client.ask(query).each()) {
       if (row.at("length").whole() > 0) {
-        var extent = new Extent(row.at("offset").whole(), row.at("length").whole());
+        var extent = new VolumeRange(row.at("offset").whole(), row.at("length").whole());
         if (extent.offset() < end) {
           throw outOfOrder(range);
         }
@@ -84,7 +84,7 @@ record Diffs(CephClient client) {
         (row.at("exists").isTrue() ? written : emptied).add(extent);
       }
     }
-    return new Delta(Extent.tidy(written, sizeBytes), Extent.tidy(emptied, sizeBytes));
+    return new SnapshotDelta(VolumeRange.normalize(written, sizeBytes), VolumeRange.normalize(emptied, sizeBytes));
   }
 
   static Unsupported outOfOrder(Range range) {
@@ -96,7 +96,7 @@ record Diffs(CephClient client) {
 
   /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
   /// data written both before and after it.
-  List<SnapshotSpace> spaces(Listing listing, Item image, ProgressMonitor progress) throws StorageFailure {
+  List<SnapshotSpace> spaces(Listing listing, Item image, ProgressMonitor progress) throws StorageSystemException {
     var line =
         new ArrayList<>(
             listing.all().stream()
@@ -104,8 +104,8 @@ record Diffs(CephClient client) {
                 .toList());
     line.add(image);
     var spaces = new ArrayList<SnapshotSpace>();
-    List<Extent> fresh = List.of();
-    List<Extent> held = List.of();
+    List<VolumeRange> fresh = List.of();
+    List<VolumeRange> held = List.of();
     Item before = null;
     for (var item : line) {
       if (progress.isCancelled()) {
@@ -114,18 +114,18 @@ record Diffs(CephClient client) {
       var delta = diff(range(item, before), item.sizeBytes(), "--whole-object");
       var changed = new ArrayList<>(delta.written());
       changed.addAll(delta.emptied());
-      changed.add(new Extent(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));
-      changed.sort(Comparator.comparingLong(Extent::offset));
-      var kept = Extent.subtract(held, changed);
+      changed.add(new VolumeRange(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));
+      changed.sort(Comparator.comparingLong(VolumeRange::offset));
+      var kept = VolumeRange.subtract(held, changed);
       if (before != null) {
         spaces.add(
             new SnapshotSpace(
                 before.uuid(),
-                Extent.sum(fresh) - Extent.sum(Extent.subtract(fresh, changed)),
-                Extent.sum(held) - Extent.sum(kept)));
+                VolumeRange.totalBytes(fresh) - VolumeRange.totalBytes(VolumeRange.subtract(fresh, changed)),
+                VolumeRange.totalBytes(held) - VolumeRange.totalBytes(kept)));
       }
       fresh = delta.written();
-      held = Extent.tidy(Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
+      held = VolumeRange.normalize(Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
       before = item;
     }
     return spaces;

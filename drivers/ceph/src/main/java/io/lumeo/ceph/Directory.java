@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class Directory {
 
   /// Reads the namespaces that are or contain these uuids, in order, each with only the requested
   /// images.
-  List<Listing> read(OsdMap map, List<String> uuids) throws StorageFailure {
+  List<Listing> read(OsdMap map, List<String> uuids) throws StorageSystemException {
     var wanted = new LinkedHashMap<Namespace, List<String>>();
     for (var uuid : uuids) {
       var namespace = namespaceOf(map, uuid);
@@ -69,7 +69,7 @@ final class Directory {
   }
 
   /// Like [#read], but with all images. Other namespaces are searched only for uncached uuids.
-  List<Listing> list(OsdMap map, List<String> uuids) throws StorageFailure {
+  List<Listing> list(OsdMap map, List<String> uuids) throws StorageSystemException {
     var listings = new LinkedHashMap<Namespace, Listing>();
     for (var uuid : uuids) {
       var known = namespaceOf(map, uuid);
@@ -82,7 +82,7 @@ final class Directory {
   }
 
   /// Returns the namespaces that are or contain these uuids.
-  List<Namespace> namespaces(OsdMap map, List<String> uuids) throws StorageFailure {
+  List<Namespace> namespaces(OsdMap map, List<String> uuids) throws StorageSystemException {
     var found = new LinkedHashSet<Namespace>();
     for (var uuid : uuids) {
       var known = namespaceOf(map, uuid);
@@ -91,7 +91,7 @@ final class Directory {
     return List.copyOf(found);
   }
 
-  private Listing search(OsdMap map, String uuid) throws StorageFailure {
+  private Listing search(OsdMap map, String uuid) throws StorageSystemException {
     for (var namespace : reader.namespaces(map, _ -> {})) {
       var listing = list(map, namespace);
       if (listing.has(uuid)) {
@@ -102,7 +102,7 @@ final class Directory {
   }
 
   /// Lists one namespace and updates the cache.
-  Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
+  Listing list(OsdMap map, Namespace namespace) throws StorageSystemException {
     var listing = reader.list(map, namespace);
     var places = new HashMap<String, Place>();
     listing.volumes().forEach(item -> places.put(item.uuid(), Place.of(item)));

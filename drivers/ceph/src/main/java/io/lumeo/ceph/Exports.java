@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,7 +28,7 @@ final class Exports {
 
   private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
-  private record Asked(Diffs.Range range, List<Extent> written) {}
+  private record Asked(Diffs.Range range, List<VolumeRange> written) {}
 
   /// One idle period of a stream. Its identity keeps an old timer from closing the stream in a
   /// later period.
@@ -44,7 +44,7 @@ final class Exports {
     this.client = client;
   }
 
-  synchronized void remember(Item snapshot, Diffs.Range range, Delta delta) {
+  synchronized void remember(Item snapshot, Diffs.Range range, SnapshotDelta delta) {
     deltas.put(snapshot.uuid(), new Asked(range, delta.written()));
     if (deltas.size() > REMEMBERED) {
       deltas.keySet().stream()
@@ -55,7 +55,7 @@ final class Exports {
   }
 
   /// The smallest known range that has all of these parts.
-  synchronized Diffs.Range rangeFor(Item item, List<Extent> parts) throws StorageFailure {
+  synchronized Diffs.Range rangeFor(Item item, List<VolumeRange> parts) throws StorageSystemException {
     var asked = deltas.get(item.uuid());
     boolean fits =
         asked != null
@@ -64,12 +64,12 @@ final class Exports {
                 .anyMatch(older ->
                     older.id() == asked.range().sinceId()
                         && older.name().equals(asked.range().since()))
-            && Extent.subtract(parts, asked.written()).isEmpty();
+            && VolumeRange.subtract(parts, asked.written()).isEmpty();
     return fits ? Objects.requireNonNull(asked).range() : Diffs.range(item, null);
   }
 
   /// Returns a stream that can read that offset. The caller closes or releases it.
-  DiffStream take(Item item, Diffs.Range range, long offset) throws StorageFailure {
+  DiffStream take(Item item, Diffs.Range range, long offset) throws StorageSystemException {
     var left = waiting.remove(item.uuid());
     if (left != null) {
       if (left.stream.reaches(range, offset)) {

@@ -3,8 +3,8 @@ package io.lumeo.ceph;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.StateFiles;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ final class Facts {
   interface Question {
     /// Returns the value for the key and any others from the same query; empty if the image no
     /// longer exists.
-    Map<String, Long> ask(String key) throws StorageFailure;
+    Map<String, Long> ask(String key) throws StorageSystemException;
   }
 
   /// @param directory has a file for each namespace
@@ -45,7 +45,7 @@ final class Facts {
   /// Returns the values available so far for these keys, and evicts all other keys.
   Map<String, Long> of(
       Namespace namespace, Collection<String> keys, int mostAsked, Question question)
-      throws StorageFailure {
+      throws StorageSystemException {
     var before = known.computeIfAbsent(namespace.uuid(), this::load);
     var all = new HashMap<>(before);
     var wanted = new HashMap<String, Long>();
@@ -79,7 +79,7 @@ final class Facts {
 
   private synchronized void store(String namespace, Map<String, Long> facts) {
     try {
-      StateFiles.write(
+      StateFileWriter.write(
           directory.resolve(namespace),
           facts.entrySet().stream()
               .map(it -> it.getKey() + "=" + it.getValue() + ";\n")

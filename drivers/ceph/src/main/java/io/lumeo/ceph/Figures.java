@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +43,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   /// A health check as Ceph reports it.
   record Check(String code, String summary, List<String> details) {}
 
-  static Figures of(Answer df, Answer health) throws StorageFailure {
+  static Figures of(Answer df, Answer health) throws StorageSystemException {
     var spaces = new HashMap<Long, Space>();
     for (var pool : df.at("pools").each()) {
       var stats = pool.at("stats");
@@ -69,14 +69,14 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     return new Figures(spaces, checks);
   }
 
-  private static String words(Answer sentence) throws StorageFailure {
+  private static String words(Answer sentence) throws StorageSystemException {
     var text = sentence.at("message").text().replaceAll("[^\\x20-\\x7e]", "?");
     return text.length() <= LONGEST_WORDS ? text : text.substring(0, LONGEST_WORDS) + "…";
   }
 
   /// Returns a copy corrected by the totals of `ceph pg dump pools`. `ceph df` divides by the
   /// replicas that are up, so a pool would appear to grow whenever an OSD is down.
-  Figures with(Answer sums) throws StorageFailure {
+  Figures with(Answer sums) throws StorageSystemException {
     var steady = new HashMap<>(spaces);
     for (var pool : sums.at("pool_stats").each()) {
       var sum = pool.at("stat_sum");
@@ -100,7 +100,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
 
   /// A pool's size is its quota, or its used plus available space if that runs out first. An object
   /// quota also limits the available space.
-  Usage usage(OsdMap.RadosPool pool) {
+  SpaceUsage usage(OsdMap.RadosPool pool) {
     var space = spaces.getOrDefault(pool.id(), new Space(0, 0, 0, 0));
     long freeBytes = space.availableBytes();
     long freeObjects = Math.max(0, pool.quotaObjects() - space.objects());
@@ -109,14 +109,14 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     }
     long quota = pool.quotaBytes();
     return quota > 0 && quota - space.countedBytes() <= freeBytes
-        ? new Usage(quota, Math.min(quota, space.countedBytes()))
-        : new Usage(space.storedBytes() + freeBytes, space.storedBytes());
+        ? new SpaceUsage(quota, Math.min(quota, space.countedBytes()))
+        : new SpaceUsage(space.storedBytes() + freeBytes, space.storedBytes());
   }
 
-  Health health(OsdMap.RadosPool pool) {
+  HealthStatus health(OsdMap.RadosPool pool) {
     if (pool.isFull()) {
-      return new Health(
-          Health.State.OUT_OF_SPACE,
+      return new HealthStatus(
+          HealthStatus.State.OUT_OF_SPACE,
           pool.flags().contains("full_quota")
               ? "the pool has reached its quota, and writes are blocked"
               : "an OSD of the pool is full, and writes are blocked",
@@ -126,17 +126,17 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
                   : "add an OSD or delete data"));
     }
     if (!spaces.containsKey(pool.id())) {
-      return new Health(Health.State.UNKNOWN, "no Ceph manager is reporting the pool's usage");
+      return new HealthStatus(HealthStatus.State.UNKNOWN, "no Ceph manager is reporting the pool's usage");
     }
     return DEGRADING.stream()
         .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))
         .findFirst()
-        .map(check -> new Health(Health.State.DEGRADED, check.summary()))
+        .map(check -> new HealthStatus(HealthStatus.State.DEGRADED, check.summary()))
         .or(() ->
             checks.stream()
                 .filter(check -> WARNING.contains(check.code()))
                 .findFirst()
-                .map(check -> new Health(Health.State.WARNING, check.summary())))
-        .orElse(Health.ok());
+                .map(check -> new HealthStatus(HealthStatus.State.WARNING, check.summary())))
+        .orElse(HealthStatus.ok());
   }
 }

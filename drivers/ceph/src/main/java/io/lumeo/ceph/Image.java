@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ record Image(
 
   /// Parses `rbd ls --long`, which has a row per image and snapshot. Obsolete format 1 images have
   /// no id and are skipped.
-  static List<Image> of(Answer rows) throws StorageFailure {
+  static List<Image> of(Answer rows) throws StorageSystemException {
     var snapshots = new HashMap<String, List<Snapshot>>();
     var heads = new ArrayList<Answer>();
     for (var row : rows.each()) {
@@ -67,7 +67,7 @@ record Image(
   }
 
   /// Parses `rbd info` and `rbd snap ls`, which do not report locks.
-  static Image of(String name, Answer info, List<Answer> rows, OsdMap map) throws StorageFailure {
+  static Image of(String name, Answer info, List<Answer> rows, OsdMap map) throws StorageSystemException {
     var snapshots = new ArrayList<Snapshot>();
     for (var row : rows) {
       snapshots.add(
@@ -93,7 +93,7 @@ record Image(
     return new Image(id, name, sizeBytes, parent, locked, inCephsTrash, snapshots, pool);
   }
 
-  private static String parent(Answer parent) throws StorageFailure {
+  private static String parent(Answer parent) throws StorageSystemException {
     if (!parent.isThere()) {
       return "";
     }

@@ -1,12 +1,12 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.RunDigest;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Presents extents of an image or snapshot as one byte sequence, read with `rbd export-diff` and
 /// written with `rbd import-diff`. Not thread-safe.
-final class ImageParts implements VolumeParts {
+final class ImageParts implements VolumeRangeChannel {
   /// The amount buffered per import.
   private static final int IMPORT_BYTES = 32 << 20;
 
   private final CephClient client;
   private final Exports exports;
   private final Item item;
-  private final List<Extent> parts;
+  private final List<VolumeRange> parts;
   private final boolean writable;
   private final Diffs.Range range;
 
@@ -37,8 +37,8 @@ final class ImageParts implements VolumeParts {
   private final ByteArrayOutputStream records = new ByteArrayOutputStream();
   private @Nullable DiffStream stream;
 
-  ImageParts(CephClient client, Exports exports, Item item, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  ImageParts(CephClient client, Exports exports, Item item, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     this.client = client;
     this.exports = exports;
     this.item = item;
@@ -62,7 +62,7 @@ final class ImageParts implements VolumeParts {
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
     flush();
     var bytes = new byte[lengthBytes];
     int done = 0;
@@ -78,24 +78,24 @@ final class ImageParts implements VolumeParts {
   }
 
   /// Maps a range of the sequence to image extents.
-  private List<Extent> pieces(long position, int lengthBytes) {
+  private List<VolumeRange> pieces(long position, int lengthBytes) {
     Objects.checkFromIndexSize(position, lengthBytes, sizeBytes());
     int found = Arrays.binarySearch(starts, position);
-    var pieces = new ArrayList<Extent>();
+    var pieces = new ArrayList<VolumeRange>();
     long end = position + lengthBytes;
     for (int i = found < 0 ? -found - 2 : found;
         i < parts.size() && Math.max(position, starts[i]) < end;
         i++) {
       long from = Math.max(position, starts[i]);
       pieces.add(
-          new Extent(
+          new VolumeRange(
               parts.get(i).offset() + from - starts[i], Math.min(end, starts[i + 1]) - from));
     }
     return pieces;
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageFailure {
+  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
     var rest = bytes.duplicate();
     for (var piece : pieces(position, rest.remaining())) {
       var data = new byte[(int) piece.lengthBytes()];
@@ -109,14 +109,14 @@ final class ImageParts implements VolumeParts {
   }
 
   @Override
-  public void empty() throws StorageFailure {
+  public void zero() throws StorageSystemException {
     for (var part : parts) {
       begin(DiffStream.ZEROES, part);
     }
     flush();
   }
 
-  private void begin(byte tag, Extent extent) throws Refused {
+  private void begin(byte tag, VolumeRange extent) throws Refused {
     if (!writable) {
       throw new Refused("'%s' is open for reading only".formatted(item.name()));
     }
@@ -130,7 +130,7 @@ final class ImageParts implements VolumeParts {
   }
 
   /// Zeroes are written like other bytes, so that every object that [#digest] asks for is there.
-  private void flush() throws StorageFailure {
+  private void flush() throws StorageSystemException {
     if (records.size() > 0) {
       endStream();
       var diff =
@@ -148,20 +148,20 @@ final class ImageParts implements VolumeParts {
   /// the first byte for every batch. Extents that were never written fail verification and are
   /// transferred.
   @Override
-  public byte[] digest() throws StorageFailure {
+  public byte[] digest() throws StorageSystemException {
     flush();
     var info = writable ? client.ask(client.rbd("info", item.spec())) : null;
     if (info != null && !info.at("stripe_count").isThere()) {
       return digestOfObjects(info);
     }
-    var digest = new RunDigest();
-    for (long at = 0; at < sizeBytes(); at += MOST_BYTES) {
-      digest.add(read(at, (int) Math.min(MOST_BYTES, sizeBytes() - at)));
+    var digest = new PaddedDigest();
+    for (long at = 0; at < sizeBytes(); at += MAX_IO_BYTES) {
+      digest.update(read(at, (int) Math.min(MAX_IO_BYTES, sizeBytes() - at)));
     }
-    return digest.end();
+    return digest.finish();
   }
 
-  private byte[] digestOfObjects(Answer info) throws StorageFailure {
+  private byte[] digestOfObjects(Answer info) throws StorageSystemException {
     long objectBytes = info.at("object_size").whole();
     var prefix = info.at("block_name_prefix").text();
     var pieces = new StringBuilder();
@@ -198,7 +198,7 @@ final class ImageParts implements VolumeParts {
   }
 
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     flush();
     if (stream != null) {
       exports.giveBack(item, stream, parts.getLast().end());

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.RbdAddress;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param snapshot null for the image itself
 record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot, Label label) {
   /// A protected snapshot cannot be removed, which the model calls a hold.
-  static final String PROTECTED = OwnTags.hold("rbd-protect");
+  static final String PROTECTED = VolumeTags.hold("rbd-protect");
 
   /// Ceph's ids: `10a7c3` or `10a7c3.12`.
   static String key(Image image, Image.@Nullable Snapshot snapshot) {
@@ -88,14 +88,14 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     if (snapshot != null && snapshot.isProtected()) {
       tags.add(PROTECTED);
     }
-    if (image.inCephsTrash() && !OwnTags.isInTrash(tags)) {
-      tags.add(OwnTags.trash(image.name()));
+    if (image.inCephsTrash() && !VolumeTags.isInTrash(tags)) {
+      tags.add(VolumeTags.trash(image.name()));
     }
     return tags;
   }
 
   /// An unmanaged image may belong to a hypervisor or orchestrator that depends on it.
   boolean isRemovable() {
-    return label.tags().contains(OwnTags.MANAGED) || image.inCephsTrash();
+    return label.tags().contains(VolumeTags.MANAGED) || image.inCephsTrash();
   }
 }

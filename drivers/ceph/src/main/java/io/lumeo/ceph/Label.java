@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ record Label(
   ///
   /// @param uuid their origin uuid; null if they are replicated snapshots
   static Label hiding(@Nullable String uuid) {
-    return new Label(new TreeSet<>(Set.of(OwnTags.MANAGED)), uuid, null, null, true);
+    return new Label(new TreeSet<>(Set.of(VolumeTags.MANAGED)), uuid, null, null, true);
   }
 
   /// Parses labels by key from `rados listomapvals`, which has no JSON output: a key, a length and

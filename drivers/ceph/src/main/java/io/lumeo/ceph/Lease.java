@@ -3,9 +3,9 @@ package io.lumeo.ceph;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -42,7 +42,7 @@ final class Lease implements AutoCloseable {
 
   /// @throws Busy if another host still holds the lease after the timeout
   static Lease take(CephClient client, Namespace namespace, Holder holder, InstantSource clock)
-      throws StorageFailure {
+      throws StorageSystemException {
     var lease = new Lease(client, namespace, holder, clock);
     lease.take();
     return lease;
@@ -51,7 +51,7 @@ final class Lease implements AutoCloseable {
   /// Reacquires the lease if it is older than [#FRESH], since `rados` cannot extend a lock.
   ///
   /// @return whether others may have changed the namespace meanwhile
-  boolean renew() throws StorageFailure {
+  boolean renew() throws StorageSystemException {
     if (Duration.between(takenAt, clock.instant()).abs().compareTo(FRESH) < 0) {
       return false;
     }
@@ -59,7 +59,7 @@ final class Lease implements AutoCloseable {
     return true;
   }
 
-  private void take() throws StorageFailure {
+  private void take() throws StorageSystemException {
     var waiting = new RetryWindow(holder.patience(), BETWEEN_TRIES);
     while (!tryToTake()) {
       if (!release() && !waiting.awaitNextAttempt()) {
@@ -71,7 +71,7 @@ final class Lease implements AutoCloseable {
     }
   }
 
-  private boolean tryToTake() throws StorageFailure {
+  private boolean tryToTake() throws StorageSystemException {
     takenAt = clock.instant();
     try {
       run("get", "--lock-cookie", holder.cookie(), "--lock-duration", "" + LASTS.toSeconds());
@@ -85,7 +85,7 @@ final class Lease implements AutoCloseable {
   /// clears a lock left by a killed process of this state directory.
   ///
   /// @return whether the lock had this holder's cookie
-  private boolean release() throws StorageFailure {
+  private boolean release() throws StorageSystemException {
     for (var locker : client.ask(line("info")).at("lockers").each()) {
       if (locker.at("cookie").text().equals(holder.cookie())) {
         try {
@@ -99,7 +99,7 @@ final class Lease implements AutoCloseable {
     return false;
   }
 
-  private void run(String verb, String... more) throws StorageFailure {
+  private void run(String verb, String... more) throws StorageSystemException {
     client.expectSuccess(HostCommand.of(line(verb, more)));
   }
 
@@ -113,7 +113,7 @@ final class Lease implements AutoCloseable {
   public void close() {
     try {
       release();
-    } catch (StorageFailure _) {
+    } catch (StorageSystemException _) {
       // The lock expires anyway, and this error must not hide the change's result.
     }
   }

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,7 @@ record Listing(
         item.uuid(),
         item.name(),
         item.isSnapshot(),
-        OwnTags.originIn(tags).orElse(item.isSnapshot() ? imageOf(item).uuid() : null),
+        VolumeTags.originIn(tags).orElse(item.isSnapshot() ? imageOf(item).uuid() : null),
         tags);
   }
 

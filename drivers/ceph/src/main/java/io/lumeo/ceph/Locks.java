@@ -3,11 +3,11 @@ package io.lumeo.ceph;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.StateFiles;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,26 +26,26 @@ import java.util.stream.Stream;
 record Locks(
     String system,
     CephClient client,
-    ChangeLocks local,
+    PoolLockManager local,
     Path directory,
     Machine machine,
     InstantSource clock) {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   interface Work<T> {
-    T run(List<Lease> leases) throws StorageFailure;
+    T run(List<Lease> leases) throws StorageSystemException;
   }
 
   /// Takes no lease in a full pool, where it would block and no labels can be written.
   ///
   /// @param amongHosts whether to take leases
   <T> T holding(List<Namespace> namespaces, boolean amongHosts, Work<T> work)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (namespaces.isEmpty()) {
       return work.run(List.of());
     }
     var first = Collections.min(namespaces, Comparator.comparing(Namespace::uuid));
-    try (var _ = local.take(first.uuid(), system);
+    try (var _ = local.acquire(first.uuid(), system);
         var lease = amongHosts && !first.pool().isFull() ? lease(first) : null) {
       return holding(
           namespaces.stream().filter(it -> !it.equals(first)).toList(),
@@ -74,7 +74,7 @@ record Locks(
     };
   }
 
-  private Lease lease(Namespace namespace) throws StorageFailure {
+  private Lease lease(Namespace namespace) throws StorageSystemException {
     return Lease.take(client, namespace, new Lease.Holder(cookie(namespace), PATIENCE), clock);
   }
 
@@ -84,7 +84,7 @@ record Locks(
       var cookie = Files.exists(file) ? Files.readString(file, ISO_8859_1) : "";
       if (!cookie.matches("[0-9a-f][0-9a-f-]{35}")) {
         cookie = UUID.randomUUID().toString();
-        StateFiles.write(file, cookie);
+        StateFileWriter.write(file, cookie);
       }
       return Sha256.hex(cookie + machine.identity() + machine.boot());
     } catch (IOException e) {

@@ -2,21 +2,21 @@ package io.lumeo.ceph;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.TimedOut;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.TimedOut;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -60,7 +60,7 @@ record Look(
       OsdMap map,
       Figures figures,
       boolean withSizes)
-      throws StorageFailure {
+      throws StorageSystemException {
     var look =
         new Look(
             now,
@@ -156,15 +156,15 @@ record Look(
   }
 
   /// Pools share OSDs, so their free space adds up only if all are limited by quotas.
-  private PoolTraits.Sharing sharing(List<Namespace> pools) {
+  private PoolTraits.SpaceSharing sharing(List<Namespace> pools) {
     return pools.stream()
             .map(Namespace::pool)
             .allMatch(pool -> figures.usage(pool).sizeBytes() == pool.quotaBytes())
-        ? PoolTraits.Sharing.NOTHING
-        : PoolTraits.Sharing.FREE_SPACE;
+        ? PoolTraits.SpaceSharing.NOTHING
+        : PoolTraits.SpaceSharing.FREE_SPACE;
   }
 
-  private Pool pool(Namespace namespace, PoolTraits.Sharing sharing, CephClient client) {
+  private Pool pool(Namespace namespace, PoolTraits.SpaceSharing sharing, CephClient client) {
     var pool = namespace.pool();
     var remedies =
         new PoolRemedies(
@@ -179,9 +179,9 @@ record Look(
                         client.typed(
                             "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE"))
                     .withInstruction("Add an OSD, or raise the quota: {command}"));
-    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
+    var can = EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
-      can.add(Capability.EXTEND_DATA);
+      can.add(StorageCapability.EXTEND_DATA);
     }
     return new Pool(
         namespace.uuid(),
@@ -195,11 +195,11 @@ record Look(
             null,
             false,
             null,
-            SnapshotNames.PLAIN,
+            SnapshotNamingRules.DEFAULT,
             remedies,
             List.of(),
             unlessOwn(map.whole(defaultDataPools.getOrDefault(pool.id(), pool)), namespace),
-            namespace.name().isEmpty() ? sharing : PoolTraits.Sharing.ALL_SPACE),
+            namespace.name().isEmpty() ? sharing : PoolTraits.SpaceSharing.ALL_SPACE),
         null,
         figures.usage(pool),
         null,
@@ -219,7 +219,7 @@ record Look(
     var tags = item.tags();
     var from = item.isSnapshot() ? namespace.spec(item.image().name()) : item.image().parent();
     var made =
-        OwnTags.createdIn(tags)
+        VolumeTags.createdIn(tags)
             .or(() -> Optional.ofNullable(item.label().createdAt()))
             .or(() ->
                 Optional.ofNullable(
@@ -232,18 +232,18 @@ record Look(
         item.sizeBytes(),
         mapping == null ? null : mapping.device(),
         written(item).isEmpty() ? null : usage(item),
-        OwnTags.originIn(tags).orElse(uuids.get(from)),
+        VolumeTags.originIn(tags).orElse(uuids.get(from)),
         made.orElse(null),
         tags,
         true,
         mapping != null || (!item.isSnapshot() && item.image().locked()),
         item.isSnapshot(),
         mapping == null ? null : mapping.fileSystem(),
-        Health.ok(),
+        HealthStatus.ok(),
         capabilities(item),
-        Layout.PLAIN,
+        RaidLayout.LINEAR,
         new Volume.Attributes(
-            OwnTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity),
+            VolumeTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity),
             null,
             null,
             item.isSnapshot() ? null : written(item).orElse(null),
@@ -271,29 +271,29 @@ record Look(
   }
 
   /// Returns the usage of a volume and its older snapshots. Rewritten objects count each time.
-  private Usage usage(Item item) {
+  private SpaceUsage usage(Item item) {
     long all = writtenUpTo(item).stream().mapToLong(Long::longValue).sum();
-    return new Usage(item.sizeBytes(), Math.min(item.sizeBytes(), all));
+    return new SpaceUsage(item.sizeBytes(), Math.min(item.sizeBytes(), all));
   }
 
-  private static Set<Capability> capabilities(Item item) {
-    var can = EnumSet.noneOf(Capability.class);
+  private static Set<StorageCapability> capabilities(Item item) {
+    var can = EnumSet.noneOf(StorageCapability.class);
     if (item.isRemovable()) {
-      can.add(Capability.TRASH);
+      can.add(StorageCapability.TRASH);
     }
     if (item.image().inCephsTrash()) {
       return can;
     }
-    can.add(Capability.CLONE);
+    can.add(StorageCapability.CLONE);
     if (!item.isSnapshot()) {
       can.addAll(
           List.of(
-              Capability.THIN_SNAPSHOT,
-              Capability.EXTEND_ONLINE,
-              Capability.SHRINK,
-              Capability.TRIM));
-    } else if (OwnTags.copiedIn(item.label().tags()).isEmpty()) {
-      can.add(Capability.ROLL_BACK);
+              StorageCapability.THIN_SNAPSHOT,
+              StorageCapability.EXTEND_ONLINE,
+              StorageCapability.SHRINK,
+              StorageCapability.TRIM));
+    } else if (VolumeTags.copySourceIn(item.label().tags()).isEmpty()) {
+      can.add(StorageCapability.ROLL_BACK);
     }
     return can;
   }

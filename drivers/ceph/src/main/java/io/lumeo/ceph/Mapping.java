@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param fileSystem the file system mounted directly from the device, or null
 /// @param imageId empty if unknown
-record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
+record Mapping(String device, @Nullable FileSystemInfo fileSystem, String imageId) {
   private static final HostCommand MOUNTS =
       HostCommand.of(
           "findmnt",
@@ -38,7 +38,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
   }
 
   /// Reads the mappings of one cluster, keyed by spec.
-  static Map<String, Mapping> read(CephClient client, String fsid) throws StorageFailure {
+  static Map<String, Mapping> read(CephClient client, String fsid) throws StorageSystemException {
     var kernel = CephClient.query(client.rbd("device", "list"));
     var nbd = CephClient.query(client.rbd("device", "list", "--device-type", "nbd"));
     var host = client.ahead(List.of(kernel, nbd));
@@ -64,7 +64,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
   }
 
   /// Returns the cluster id and image id; empty unless it is a kernel RBD device.
-  private static List<String> idsOf(CephClient client, String device) throws StorageFailure {
+  private static List<String> idsOf(CephClient client, String device) throws StorageSystemException {
     if (!device.matches("/dev/rbd\\d+")) {
       return List.of();
     }
@@ -73,7 +73,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
     return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 
-  private static String spec(Answer row) throws StorageFailure {
+  private static String spec(Answer row) throws StorageSystemException {
     var namespace = row.at("namespace").textOr("");
     var snapshot = row.at("snap").textOr(""); // none is "-" for the kernel, "" for rbd-nbd
     return row.at("pool").text()
@@ -82,22 +82,22 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
         + (snapshot.isEmpty() || snapshot.equals("-") ? "" : "@" + snapshot);
   }
 
-  private static Map<String, FileSystem> fileSystems(Answer mounts) throws StorageFailure {
-    var found = new HashMap<String, FileSystem>();
+  private static Map<String, FileSystemInfo> fileSystems(Answer mounts) throws StorageSystemException {
+    var found = new HashMap<String, FileSystemInfo>();
     for (var mount : mounts.at("filesystems").each()) {
       var usage =
           mount.at("size").isThere()
-              ? new Usage(mount.at("size").whole(), mount.at("used").whole())
+              ? new SpaceUsage(mount.at("size").whole(), mount.at("used").whole())
               : null;
       var uuid = mount.at("uuid").isThere() ? mount.at("uuid").text() : null;
       found.putIfAbsent(
           mount.at("source").text(),
-          new FileSystem(mount.at("fstype").text(), uuid, mount.at("target").text(), usage));
+          new FileSystemInfo(mount.at("fstype").text(), uuid, mount.at("target").text(), usage));
     }
     return found;
   }
 
   Optional<String> mountPoint() {
-    return Optional.ofNullable(fileSystem).map(FileSystem::mountPoint);
+    return Optional.ofNullable(fileSystem).map(FileSystemInfo::mountPoint);
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +44,7 @@ record OsdMap(
     }
   }
 
-  static OsdMap of(Answer dump) throws StorageFailure {
+  static OsdMap of(Answer dump) throws StorageSystemException {
     var pools = new ArrayList<RadosPool>();
     for (var pool : dump.at("pools").each()) {
       pools.add(
@@ -86,7 +86,7 @@ record OsdMap(
     return pools.stream().anyMatch(pool -> pool.isForRbd() && pool.id() != own.id());
   }
 
-  private static Set<String> words(Answer list) throws StorageFailure {
+  private static Set<String> words(Answer list) throws StorageSystemException {
     return new TreeSet<>(List.of(list.text().split(",", -1)));
   }
 }

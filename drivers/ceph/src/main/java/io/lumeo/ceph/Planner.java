@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -30,7 +30,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
         "change '%s' is not supported on Ceph".formatted(change.kind()));
   }
 
-  void plan(Change change) throws StorageFailure {
+  void plan(Change change) throws StorageSystemException {
     VolumeOption.checkNone(change);
     draft.checkNoIncompleteCopy(change);
     var creation = new CreationPlans(draft, witness);
@@ -63,7 +63,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
   }
 
   private void rollBack(Change.RollBack change, CreationPlans creation, TrashPlanner<?> trash)
-      throws StorageFailure {
+      throws StorageSystemException {
     var volume = draft.writable(change.volume());
     var snapshot = draft.usable(change.snapshot());
     if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {
@@ -79,7 +79,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
     draft.step(
-        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         Step.Action.ROLL_BACK,
         volume,
         snapshot.key(),

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.PaddedDigest;
 import java.util.List;
 
 /// Shell scripts that wrap a command, as argument prefixes. The scripts are constant; all variable
@@ -31,7 +31,7 @@ final class Scripts {
     return List.of("sh", "-c", script, "grown", device, Long.toString(sizeBytes));
   }
 
-  /// Prints the [RunDigest] of the object ranges on standard input, fetched with the wrapped
+  /// Prints the [PaddedDigest] of the object ranges on standard input, fetched with the wrapped
   /// `rados` command. A failed fetch causes a checksum mismatch.
   static List<String> sum() {
     var script =
@@ -44,6 +44,6 @@ final class Scripts {
         done; head -c "$behind" /dev/zero; } | sha256sum\
         """;
     return List.of(
-        "sh", "-c", script, "checksum", "" + RunDigest.BEFORE_BYTES, "" + RunDigest.BEHIND_BYTES);
+        "sh", "-c", script, "checksum", "" + PaddedDigest.LEADING_PAD_BYTES, "" + PaddedDigest.TRAILING_PAD_BYTES);
   }
 }

@@ -4,9 +4,9 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.time.Duration;
@@ -20,8 +20,8 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
   /// Ceph forgets a client that was killed after 30 seconds.
   private static final Duration LETTING_GO = Duration.ofSeconds(45);
 
-  Inspection lookInto(String inspection, Item clone, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+  InspectionReport lookInto(String inspection, Item clone, InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     var socket = directory(inspection) + "/nbd";
     client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
     try {
@@ -59,19 +59,19 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
   }
 
   @Override
-  public Inspection inspect(
+  public InspectionReport inspect(
       String inspection, String address, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return host.inspect(inspection, address, request, progress);
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageFailure {
+  public void removeLeftover(String inspection) throws StorageSystemException {
     host.removeLeftover(inspection);
     stop(inspection);
   }
 
-  private void stop(String inspection) throws StorageFailure {
+  private void stop(String inspection) throws StorageSystemException {
     // It fails if that server has ended already.
     var _ =
         client.run(

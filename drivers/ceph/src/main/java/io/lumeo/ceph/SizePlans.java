@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
@@ -10,9 +10,9 @@ import java.util.List;
 
 /// Plans resizing and trimming of images, file system growth and pool quota increases.
 record SizePlans(CephPlanBuilder draft, Witness witness) {
-  void extend(Change.ExtendVolume change) throws StorageFailure {
+  void extend(Change.ExtendVolume change) throws StorageSystemException {
     var volume = draft.writable(change.volume());
-    var title = draft.extension(change, volume.sizeBytes());
+    var title = draft.describeExtension(change, volume.sizeBytes());
     if (title.isEmpty()) {
       return;
     }
@@ -28,7 +28,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     boolean grows =
         switch (change.fileSystem()) {
           case GROW -> true;
-          case GROW_IF_SEEN -> !growth(volume).isEmpty();
+          case GROW_IF_DETECTED -> !growth(volume).isEmpty();
           case LEAVE -> false;
         };
     if (grows) {
@@ -38,12 +38,12 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     }
   }
 
-  void growFileSystem(Change.GrowFileSystem change) throws StorageFailure {
+  void growFileSystem(Change.GrowFileSystem change) throws StorageSystemException {
     var volume = draft.writable(change.volume());
     grow(volume, volume.sizeBytes());
   }
 
-  private void grow(Item volume, long sizeBytes) throws StorageFailure {
+  private void grow(Item volume, long sizeBytes) throws StorageSystemException {
     var growth = growth(volume);
     if (growth.isEmpty()) {
       throw new Unsupported(
@@ -79,7 +79,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     };
   }
 
-  void shrink(Change.ShrinkVolume change) throws StorageFailure {
+  void shrink(Change.ShrinkVolume change) throws StorageSystemException {
     var volume = draft.writable(change.volume());
     PlanBuilder.checkSize(change.sizeBytes());
     if (change.sizeBytes() >= volume.sizeBytes()) {
@@ -93,7 +93,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
         volume.name(), HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(volume.sizeBytes()));
   }
 
-  void shrink(Item image, long sizeBytes) throws StorageFailure {
+  void shrink(Item image, long sizeBytes) throws StorageSystemException {
     draft.step(
         "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
         Step.Action.SHRINK,
@@ -110,7 +110,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
                 image.spec()));
   }
 
-  void raiseQuota(Change.ExtendPoolData change) throws StorageFailure {
+  void raiseQuota(Change.ExtendPoolData change) throws StorageSystemException {
     var namespace = draft.listing().namespace();
     var pool = namespace.pool();
     if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
@@ -144,7 +144,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     draft.expect("%s can store %s, if the OSDs have enough free space", pool.name(), to);
   }
 
-  void trim(Change.Trim change) throws StorageFailure {
+  void trim(Change.Trim change) throws StorageSystemException {
     var volume = draft.writable(change.volume());
     var mountPoint = witness.mountPoint(volume);
     if (mountPoint.isPresent()) {

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -31,7 +31,7 @@ final class UnusedImages {
   }
 
   /// Returns the last access time of each unused image, by uuid.
-  synchronized Map<String, Instant> in(Look look) throws StorageFailure {
+  synchronized Map<String, Instant> in(Look look) throws StorageSystemException {
     var now = look.takenAt();
     var uses = new HashMap<String, Use>();
     int asked = 0;
@@ -64,7 +64,7 @@ final class UnusedImages {
             !item.isSnapshot()
                 && item.isAddressable()
                 && !item.image().locked()
-                && !OwnTags.isInTrash(item.tags()))
+                && !VolumeTags.isInTrash(item.tags()))
         .filter(item ->
             !parents.contains(item.namespace().spec(item.path()))
                 && !look.mappings().containsKey(item.namespace().spec(item.path())))
@@ -76,7 +76,7 @@ final class UnusedImages {
         .toList();
   }
 
-  private Instant lastUse(Item image, Instant now) throws StorageFailure {
+  private Instant lastUse(Item image, Instant now) throws StorageSystemException {
     var info = reader.info(image);
     var last =
         Stream.concat(

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
   }
 
   /// Returns a known client of the volume. Ceph does not report remote readers of a snapshot.
-  Optional<String> user(Item item) throws StorageFailure {
+  Optional<String> user(Item item) throws StorageSystemException {
     var device = mapping(item).map(Mapping::device);
     if (device.isPresent() || item.isSnapshot() || item.image().inCephsTrash()) {
       return device;
@@ -32,7 +32,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
     return reader.watchers(item).stream().findFirst();
   }
 
-  void checkIdle(Item item) throws StorageFailure {
+  void checkIdle(Item item) throws StorageSystemException {
     var user = user(item);
     if (user.isPresent()) {
       throw new Busy(
@@ -42,7 +42,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
   }
 
   /// Whether a snapshot's image is unchanged since the snapshot.
-  boolean isImageStill(Item snapshot) throws StorageFailure {
+  boolean isImageStill(Item snapshot) throws StorageSystemException {
     return snapshot.sizeBytes() == snapshot.image().sizeBytes()
         && (reader == null
             || reader.isUnchangedSince(

@@ -11,27 +11,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unreachable;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -63,7 +63,7 @@ class CephPlansTest {
   private String monday;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageSystemException {
     host = new MemoryCeph();
     state = directory;
     ceph = Client.of(host, Map.of(), directory, () -> now);
@@ -74,7 +74,7 @@ class CephPlansTest {
     ceph.write("rbd/db", 0, 4096, 2);
   }
 
-  private void expectRefused(Change change, Class<? extends StorageFailure> type, String words) {
+  private void expectRefused(Change change, Class<? extends StorageSystemException> type, String words) {
     assertThatThrownBy(() -> ceph.system().plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(words);
@@ -86,7 +86,7 @@ class CephPlansTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageFailure {
+  void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageSystemException {
     var other = ceph.create(pool, "other");
     expectRefused(
         new Change.CreateVolume(pool, "db", SIZE, tags()), AlreadyExists.class, "already");
@@ -108,11 +108,11 @@ class CephPlansTest {
     expectRefused(snapshotOf("nothing", "x"), NotFound.class, "no longer exists");
     expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "not a snapshot of");
     expectRefused(
-        new Change.ExtendVolume(db, MIB, WithFileSystem.LEAVE),
+        new Change.ExtendVolume(db, MIB, FileSystemResize.LEAVE),
         InvalidArgument.class,
         "would be lost");
     expectRefused(
-        new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW),
+        new Change.ExtendVolume(db, 2 * SIZE, FileSystemResize.GROW),
         Unsupported.class,
         "is mounted on memory");
     expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
@@ -124,21 +124,21 @@ class CephPlansTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsNoStep() throws StorageFailure {
+  void whatIsSoAlreadyIsNoStep() throws StorageSystemException {
     for (var change :
         List.of(
             new Change.Rename(db, "db"),
             new Change.SetTags(db, tags(), tags("x")),
             new Change.Activate(db, true),
-            new Change.ExtendVolume(db, SIZE, WithFileSystem.LEAVE),
+            new Change.ExtendVolume(db, SIZE, FileSystemResize.LEAVE),
             new Change.ShrinkVolume(db, SIZE),
             new Change.CompleteCopy(db))) {
-      assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.UNCHANGED);
+      assertThat(ceph.apply(change).result()).isEqualTo(PlanOutcome.Result.UNCHANGED);
     }
   }
 
   @Test
-  void anImageInUseIsNotOverwrittenOrRemoved() throws StorageFailure {
+  void anImageInUseIsNotOverwrittenOrRemoved() throws StorageSystemException {
     var plan = ceph.system().plan(new Change.Delete(db));
     host.image("rbd/db").watched = true;
 
@@ -156,7 +156,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageFailure {
+  void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageSystemException {
     host.image("rbd/db").name = "other@db";
 
     expectRefused(new Change.Delete(monday), Refused.class, "cannot address");
@@ -164,15 +164,15 @@ class CephPlansTest {
   }
 
   @Test
-  void aPlanHoldsOnlyForWhatItSaw() throws StorageFailure {
+  void aPlanHoldsOnlyForWhatItSaw() throws StorageSystemException {
     var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
-    ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
+    ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
-    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(StalePlan.class);
   }
 
   @Test
-  void theTrashKeepsItsTimeAndLeavesNoLabel() throws StorageFailure {
+  void theTrashKeepsItsTimeAndLeavesNoLabel() throws StorageSystemException {
     ceph.apply(new Change.Trash(monday, DAY.multipliedBy(7)));
     ceph.apply(new Change.RestoreFromTrash(monday));
     assertThat(ceph.volume(monday).name()).isEqualTo("monday");
@@ -190,7 +190,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aSnapshotThatWasRenamedInTheTrashIsNotPurged() throws StorageFailure {
+  void aSnapshotThatWasRenamedInTheTrashIsNotPurged() throws StorageSystemException {
     ceph.apply(new Change.Trash(monday, DAY));
     ceph.rbd("snap", "rename", "rbd/db@" + ceph.volume(monday).name(), "rbd/db@wanted");
     now = now.plus(DAY);
@@ -199,13 +199,13 @@ class CephPlansTest {
   }
 
   @Test
-  void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageFailure {
+  void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageSystemException {
     host.rbd.quotaBytes = MIB;
     host.rbd.flags.add("full_quota");
     now = now.plus(DAY);
     assertThat(ceph.system().usage())
         .extracting(it -> it.health().state())
-        .containsExactly(Health.State.OUT_OF_SPACE);
+        .containsExactly(HealthStatus.State.OUT_OF_SPACE);
     host.before =
         line -> assertThat(line).as("would wait").doesNotContain("rmomapkey", "setomapval");
 
@@ -215,7 +215,7 @@ class CephPlansTest {
 
     assertThat(ceph.system().usage())
         .extracting(UsageSample::data)
-        .containsExactly(new Usage(2 * MIB, MIB));
+        .containsExactly(new SpaceUsage(2 * MIB, MIB));
     assertThat(ceph.system().details(pool))
         .containsEntry("quotaBytes", 2 * MIB)
         .containsEntry("nearFullPercent", 85L);
@@ -228,23 +228,23 @@ class CephPlansTest {
         "xfs xfs_growfs -d /mnt/db",
         "btrfs btrfs filesystem resize max /mnt/db"
       })
-  void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageFailure {
+  void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageSystemException {
     var fields = row.split(" ", 2);
     host.mounted.put("db", fields[0]);
     var ran = new ArrayList<String>();
     host.before = line -> ran.add(String.join(" ", line));
 
-    ceph.apply(new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW_IF_SEEN));
+    ceph.apply(new Change.ExtendVolume(db, 2 * SIZE, FileSystemResize.GROW_IF_DETECTED));
     ceph.apply(new Change.Trim(db));
 
     assertThat(ran).containsSubsequence(fields[1], "fstrim /mnt/db");
     assertThat(ceph.system().plan(new Change.GrowFileSystem(db)).steps()).hasSize(1);
     assertThat(ceph.volume(db).fileSystem())
-        .isEqualTo(new FileSystem(fields[0], null, "/mnt/db", new Usage(1000, 400)));
+        .isEqualTo(new FileSystemInfo(fields[0], null, "/mnt/db", new SpaceUsage(1000, 400)));
   }
 
   @Test
-  void aDeviceIsNotTakenForAnotherImageOfItsName() throws StorageFailure {
+  void aDeviceIsNotTakenForAnotherImageOfItsName() throws StorageSystemException {
     var id = Long.toHexString(host.image("rbd/db").id);
     host.mapped.put("db", List.of("another cluster", id));
     assertThat(ceph.volume(db).path()).isNull();
@@ -277,7 +277,7 @@ class CephPlansTest {
   }
 
   @Test
-  void ofImagesAtOneInstantTheMountedAreFrozenAndOneMayBeWritten() throws StorageFailure {
+  void ofImagesAtOneInstantTheMountedAreFrozenAndOneMayBeWritten() throws StorageSystemException {
     var change = snapshotsOf(db, ceph.create(pool, "idle"), ceph.create(pool, "local"));
     host.image("rbd/db").watched = true;
     host.mounted.put("local", "ext4");
@@ -285,7 +285,7 @@ class CephPlansTest {
 
     assertThat(ceph.system().plan(change).steps().getFirst().arguments())
         .containsSequence(Scripts.frozen("/mnt/local"));
-    assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.DONE);
+    assertThat(ceph.apply(change).result()).isEqualTo(PlanOutcome.Result.DONE);
     assertThat(host.ran)
         .filteredOn(it -> it.arguments().contains("frozen"))
         .flatMap(it ->
@@ -316,7 +316,7 @@ class CephPlansTest {
   }
 
   @Test
-  void snapshotsThatAreNotOfOneInstantAreTakenBack() throws StorageFailure {
+  void snapshotsThatAreNotOfOneInstantAreTakenBack() throws StorageSystemException {
     var change = snapshotsOf(db, imageOfAnotherPool());
     writeAfterEachSnapshot("rbd/db", "ssd/log");
 
@@ -328,7 +328,7 @@ class CephPlansTest {
     assertThat(ceph.paths("ssd")).containsExactly("log");
   }
 
-  private String imageOfAnotherPool() throws StorageFailure {
+  private String imageOfAnotherPool() throws StorageSystemException {
     host.addPool("ssd");
     return ceph.create(ceph.pool("ssd"), "log");
   }
@@ -340,7 +340,7 @@ class CephPlansTest {
     private static final long serialVersionUID = 1;
   }
 
-  private Change change(String kind) throws StorageFailure {
+  private Change change(String kind) throws StorageSystemException {
     return switch (kind) {
       case "create" -> new Change.CreateVolume(pool, "new", SIZE, tags());
       case "clone" -> new Change.CreateClone(db, "new", true, tags());
@@ -354,8 +354,8 @@ class CephPlansTest {
   }
 
   /// Returns the user-visible state, without plan-specific values.
-  private List<String> seen() throws StorageFailure {
-    return ceph.system().outline().volumes().stream()
+  private List<String> seen() throws StorageSystemException {
+    return ceph.system().basicInventory().volumes().stream()
         .filter(volume -> !volume.name().startsWith("lumeo-before-finish"))
         .map(it ->
             (it.name() + it.kind() + it.sizeBytes() + it.tags())
@@ -364,7 +364,7 @@ class CephPlansTest {
   }
 
   /// Interrupts the plan before the `command`th command after its journal entry.
-  private boolean isCut(Change change, int command) throws StorageFailure {
+  private boolean isCut(Change change, int command) throws StorageSystemException {
     var plan = ceph.system().plan(change);
     var left = new AtomicInteger(command);
     host.before =
@@ -394,7 +394,7 @@ class CephPlansTest {
         "roll back",
         "complete"
       })
-  void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageFailure {
+  void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageSystemException {
     var directory = state;
     var whole = change(kind);
     var before = seen();
@@ -406,83 +406,83 @@ class CephPlansTest {
         assertThat(command).isPositive();
         return;
       }
-      var outcome = ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+      var outcome = ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
       assertThat(seen())
           .as("cut at %d", command)
-          .isEqualTo(outcome.result() == Outcome.Result.DONE ? after : before);
-      assertThat(ceph.system().unfinished()).isEmpty();
+          .isEqualTo(outcome.result() == PlanOutcome.Result.DONE ? after : before);
+      assertThat(ceph.system().unfinishedPlans()).isEmpty();
     }
   }
 
   @Test
-  void aRollbackThatIsFinishedLateKeepsWhatWasWrittenSince() throws StorageFailure {
+  void aRollbackThatIsFinishedLateKeepsWhatWasWrittenSince() throws StorageSystemException {
     assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
-    var cut = ceph.system().unfinished().getFirst();
+    var cut = ceph.system().unfinishedPlans().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().finish(cut, ProgressMonitor.none()))
+    assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().finish(cut, ProgressMonitor.none());
+    ceph.system().resume(cut, ProgressMonitor.none());
 
     assertThat(ceph.content("rbd/db").get(0)).isEqualTo((byte) 1);
     assertThat(ceph.content("rbd/" + ceph.paths("rbd").getLast()).get(0)).isEqualTo((byte) 9);
   }
 
   @Test
-  void aShrinkThatWasBegunIsEnded() throws StorageFailure {
+  void aShrinkThatWasBegunIsEnded() throws StorageSystemException {
     assertThat(isCut(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
-    var cut = ceph.system().unfinished().getFirst();
+    var cut = ceph.system().unfinishedPlans().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().finish(cut, ProgressMonitor.none()))
+    assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(db).sizeBytes()).isEqualTo(MIB);
   }
 
   @Test
-  void anImageThatCannotBeOpenedIsNotGone() throws StorageFailure {
+  void anImageThatCannotBeOpenedIsNotGone() throws StorageSystemException {
     assertThat(isCut(new Change.Delete(ceph.create(pool, "half")), 0)).isTrue();
     host.unreadable = "half";
-    assertThat(ceph.system().outline().warnings())
+    assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
         .asString()
         .contains("cannot open rbd/half");
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     host.unreadable = "";
     assertThat(ceph.paths("rbd")).doesNotContain("half");
   }
 
   @Test
-  void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageFailure {
+  void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageSystemException {
     assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
 
     assertThatThrownBy(
-            () -> ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none()))
+            () -> ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none()))
         .hasMessageContaining("has changed since");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"held", "held under its first name", "another's"})
-  void anUndoLeavesASnapshotThatIs(String whose) throws StorageFailure {
+  void anUndoLeavesASnapshotThatIs(String whose) throws StorageSystemException {
     // Two snapshots, a comparison, then for each its key (two), its label and its name.
     var change = snapshotsOf(db, ceph.create(pool, "log"));
     assertThat(isCut(change, whose.contains("first") ? 7 : 8)).isTrue();
-    var made = ceph.system().outline().snapshotsOf(db).getLast();
+    var made = ceph.system().basicInventory().snapshotsOf(db).getLast();
     assertThat(made.name().equals("at-once-0")).isEqualTo(!whose.contains("first"));
     if (whose.startsWith("held")) {
-      ceph.apply(new Change.SetTags(made.uuid(), tags(OwnTags.hold("audit")), tags()));
+      ceph.apply(new Change.SetTags(made.uuid(), tags(VolumeTags.hold("audit")), tags()));
     } else {
       ceph.rbd("snap", "rm", "rbd/db@at-once-0");
       ceph.rbd("snap", "create", "rbd/db@at-once-0");
@@ -490,36 +490,36 @@ class CephPlansTest {
     host.before =
         line -> assertThat(!line.contains("rm") || host.locks.containsKey("rbd")).isTrue();
 
-    ceph.system().undo(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+    ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "db@" + made.name(), "log");
   }
 
   @Test
-  void aLateUndoErasesNoHold() throws StorageFailure {
+  void aLateUndoErasesNoHold() throws StorageSystemException {
     assertThat(isCut(new Change.SetTags(monday, tags("a", Item.PROTECTED), tags()), 1)).isTrue();
-    ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
+    ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
-    ceph.system().undo(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+    ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
-    assertThat(ceph.volume(monday).tags()).contains(OwnTags.hold("audit"));
+    assertThat(ceph.volume(monday).tags()).contains(VolumeTags.hold("audit"));
   }
 
   @Test
-  void aCopyThatIsFinishedLateStaysAndHidesNotTheNext() throws StorageFailure {
+  void aCopyThatIsFinishedLateStaysAndHidesNotTheNext() throws StorageSystemException {
     var first = ceph.make(copyInto(pool, "first", null), pool);
     // The image is hidden by the last command: after a snapshot, its key, its label and its name.
     assertThat(isCut(new Change.CompleteCopy(first), 5)).isTrue();
     var second = ceph.make(copyInto(pool, "second", first), first);
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
+    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(second).name()).isEqualTo("second");
     assertThat(ceph.volume(first).name()).isEqualTo("first");
   }
 
   @Test
-  void aStepThatFailsTakesBackThoseBeforeIt() throws StorageFailure {
+  void aStepThatFailsTakesBackThoseBeforeIt() throws StorageSystemException {
     host.before =
         line -> {
           if (line.contains("rename")) {
@@ -540,7 +540,7 @@ class CephPlansTest {
   }
 
   @Test
-  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne() throws StorageFailure {
+  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "tuesday");
     var tuesday = ceph.volume("rbd/tuesday").uuid();
@@ -549,7 +549,7 @@ class CephPlansTest {
     var wednesday = ceph.snapshot(db, "wednesday");
     var read = new ArrayList<Integer>();
     var parts = new ArrayList<>(ceph.system().delta(wednesday, tuesday).written());
-    parts.add(new Extent(MIB + 512, 512));
+    parts.add(new VolumeRange(MIB + 512, 512));
 
     for (var part : parts) {
       try (var open = ceph.system().open(wednesday, List.of(part), false)) {
@@ -562,12 +562,12 @@ class CephPlansTest {
   }
 
   @Test
-  void anExportGoesOnHoweverManyOtherDeltasAreAskedFor() throws StorageFailure {
+  void anExportGoesOnHoweverManyOtherDeltasAreAskedFor() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
     host.populate("rbd", Exports.REMEMBERED + 1);
     var others =
-        ceph.system().outline().volumes().stream()
+        ceph.system().basicInventory().volumes().stream()
             .filter(it -> it.name().endsWith("-daily"))
             .toList();
 
@@ -584,8 +584,8 @@ class CephPlansTest {
   }
 
   @Test
-  void anExportThatFailsIsNoRunOfZeroes() throws StorageFailure {
-    try (var open = ceph.system().open(monday, List.of(new Extent(0, 512)), false)) {
+  void anExportThatFailsIsNoRunOfZeroes() throws StorageSystemException {
+    try (var open = ceph.system().open(monday, List.of(new VolumeRange(0, 512)), false)) {
       host.before =
           _ -> {
             throw new MemoryCeph.Errno(110);
@@ -595,7 +595,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aCopyIsNotBuiltOnAnImageThatSomebodyWroteTo() throws StorageFailure {
+  void aCopyIsNotBuiltOnAnImageThatSomebodyWroteTo() throws StorageSystemException {
     var first = ceph.make(copyInto(pool, "first", null), pool);
     ceph.apply(new Change.CompleteCopy(first));
     ceph.write(
@@ -610,7 +610,7 @@ class CephPlansTest {
   }
 
   @Test
-  void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageFailure {
+  void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageSystemException {
     var addresses = new ArrayList<String>();
     var system =
         CephDriver.on(
@@ -621,7 +621,7 @@ class CephPlansTest {
             () -> now,
             (_, address, _, _) -> {
               addresses.add(address);
-              return new Inspection(List.of(), List.of());
+              return new InspectionReport(List.of(), List.of());
             });
     var request = new InspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
     system.inspect(request, ProgressMonitor.none());
@@ -635,7 +635,7 @@ class CephPlansTest {
         };
     assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Died.class);
     host.before = _ -> {};
-    system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
+    system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
     assertThat(host.ran)

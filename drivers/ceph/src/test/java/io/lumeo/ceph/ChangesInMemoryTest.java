@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -8,12 +8,12 @@ import java.util.Map;
 /// The suite on a Ceph in memory.
 class ChangesInMemoryTest extends ChangesSuite {
   @Override
-  Client open(Path directory) throws StorageFailure {
+  Client open(Path directory) throws StorageSystemException {
     return Client.of(new MemoryCeph(), Map.of(), directory, InstantSource.system());
   }
 
   @Override
-  void createTenant() throws StorageFailure {
+  void createTenant() throws StorageSystemException {
     ceph().rbd("namespace", "create", "rbd/tenant");
   }
 }

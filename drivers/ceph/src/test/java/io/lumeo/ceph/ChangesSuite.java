@@ -8,15 +8,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,20 +55,20 @@ abstract class ChangesSuite {
   void begin(@TempDir Path directory) throws Exception {
     ceph = open(directory);
     createTenant();
-    var pools = ceph.system().outline();
+    var pools = ceph.system().basicInventory();
     pool = pools.pool("rbd").orElseThrow().uuid();
     tenant = pools.pool(TENANT).orElseThrow().uuid();
   }
 
   @Test
-  void snapshotsOutliveTheirImageAndClonesTheirSnapshot() throws StorageFailure {
+  void snapshotsOutliveTheirImageAndClonesTheirSnapshot() throws StorageSystemException {
     var image = ceph.create(pool, "mortal");
     ceph.write("rbd/mortal", 0, 4096, 7);
     var snapshot = ceph.snapshot(image, "mortal-1");
     var clone = ceph.make(new Change.CreateClone(snapshot, "heir", true, tags()), snapshot);
 
     ceph.apply(new Change.Delete(image));
-    var seen = ceph.system().outline();
+    var seen = ceph.system().basicInventory();
     assertThat(seen.volume(image)).isEmpty();
     assertThat(seen.volume(snapshot).orElseThrow().origin()).isEqualTo(image);
     assertThat(ceph.contentOf(snapshot).get(0)).isEqualTo((byte) 7);
@@ -80,7 +80,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void anImageIsClonedRenamedAndResized() throws StorageFailure {
+  void anImageIsClonedRenamedAndResized() throws StorageSystemException {
     var image = ceph.create(pool, "model");
     ceph.write("rbd/model", 0, 4096, 3);
     var clone = ceph.make(new Change.CreateClone(image, "twin", true, tags("a")), image);
@@ -91,13 +91,13 @@ abstract class ChangesSuite {
     assertThat(seen.uuid()).isEqualTo(clone);
     assertThat(seen.origin()).isEqualTo(image);
     assertThat(seen.sizeBytes()).isEqualTo(MIB);
-    assertThat(seen.tags()).contains("a", OwnTags.MANAGED, OwnTags.CLONE);
+    assertThat(seen.tags()).contains("a", VolumeTags.MANAGED, VolumeTags.CLONE);
     assertThat(ceph.content("rbd/sibling").get(0)).isEqualTo((byte) 3);
     assertThat(ceph.paths("rbd")).noneMatch(path -> path.startsWith("model@"));
   }
 
   @Test
-  void aRollbackKeepsWhatItReplaces() throws StorageFailure {
+  void aRollbackKeepsWhatItReplaces() throws StorageSystemException {
     var image = ceph.create(pool, "fickle");
     ceph.write("rbd/fickle", 0, 4096, 1);
     var good = ceph.snapshot(image, "good");
@@ -111,7 +111,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void protectionIsAHold() throws StorageFailure {
+  void protectionIsAHold() throws StorageSystemException {
     var snapshot = ceph.snapshot(ceph.create(pool, "golden"), "base");
     ceph.rbd("snap", "protect", "rbd/golden@base");
     assertThatThrownBy(() -> ceph.apply(new Change.Delete(snapshot)))
@@ -124,12 +124,12 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void whatOthersPutIntoCephsTrashComesBackOrGoes() throws StorageFailure {
+  void whatOthersPutIntoCephsTrashComesBackOrGoes() throws StorageSystemException {
     ceph.rbd("create", "--size", SIZE + "B", TENANT + "/theirs");
     ceph.rbd("trash", "mv", TENANT + "/theirs");
-    var trashed = new NameResolver(ceph.system().outline()).trashed(TENANT + "/theirs");
+    var trashed = new VolumeNameResolver(ceph.system().basicInventory()).trashed(TENANT + "/theirs");
     assertThat(trashed.sizeBytes()).isEqualTo(SIZE);
-    assertThat(OwnTags.trashedUntilIn(trashed.tags())).as("no agent purges it").isEmpty();
+    assertThat(VolumeTags.trashedUntilIn(trashed.tags())).as("no agent purges it").isEmpty();
 
     ceph.apply(new Change.RestoreFromTrash(trashed.uuid()));
     assertThatThrownBy(() -> ceph.apply(new Change.Delete(trashed.uuid())))
@@ -141,7 +141,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void imagesOfSeveralNamespacesAreSnapshottedByOnePlan() throws StorageFailure {
+  void imagesOfSeveralNamespacesAreSnapshottedByOnePlan() throws StorageSystemException {
     var log = ceph.create(tenant, "log");
     var change =
         new Change.CreateSnapshots(
@@ -154,13 +154,13 @@ abstract class ChangesSuite {
 
     assertThat(ceph.paths("rbd")).contains("data@noon", "index@index-noon");
     assertThat(ceph.paths(TENANT)).contains("log@noon");
-    assertThat(ceph.system().outline().snapshotsOf(log))
+    assertThat(ceph.system().basicInventory().snapshotsOf(log))
         .singleElement()
-        .satisfies(it -> assertThat(it.tags()).contains(OwnTags.MANAGED));
+        .satisfies(it -> assertThat(it.tags()).contains(VolumeTags.MANAGED));
   }
 
   @Test
-  void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageFailure {
+  void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageSystemException {
     var map = OsdMap.of(ceph.other().ask(ceph.other().ceph("osd", "dump")));
     var namespace = map.whole(map.pool("rbd").orElseThrow());
     var here = new Lease.Holder("here", Duration.ZERO);
@@ -170,7 +170,7 @@ abstract class ChangesSuite {
 
     try (var _ = Lease.take(ceph.other(), namespace, here, clock)) {
       assertThatThrownBy(() -> Lease.take(ceph.other(), namespace, there, clock))
-          .isInstanceOf(StorageFailure.Busy.class)
+          .isInstanceOf(StorageSystemException.Busy.class)
           .hasMessageContaining("another host");
     }
 
@@ -178,7 +178,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void aSnapshotCostsWhatWasWrittenBeforeAndAgainAfterIt() throws StorageFailure {
+  void aSnapshotCostsWhatWasWrittenBeforeAndAgainAfterIt() throws StorageSystemException {
     var image = ceph.create(pool, "costly");
     ceph.write("rbd/costly", 0, (int) (8 * MIB), 1);
     var first = ceph.snapshot(image, "costly-1");
@@ -195,14 +195,14 @@ abstract class ChangesSuite {
 
   // --- copies
 
-  private Copied copy(String snapshot, String to, String name, ProgressMonitor progress)
-      throws StorageFailure {
+  private CopyResult copy(String snapshot, String to, String name, ProgressMonitor progress)
+      throws StorageSystemException {
     var copier =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
-    return copier.copy(new CopyRequest(snapshot, to, name, tags(), "copy"), progress);
+    return copier.copy(new SnapshotCopyRequest(snapshot, to, name, tags(), "copy"), progress);
   }
 
-  private Copied expectCopied(String snapshot, String to, String name) throws StorageFailure {
+  private CopyResult expectCopied(String snapshot, String to, String name) throws StorageSystemException {
     var copied = copy(snapshot, to, name, ProgressMonitor.none());
     assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))
         .as("where %s differs", name)
@@ -211,33 +211,33 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void onlyWhatChangedTravelsAndCopiesShareOneImage() throws StorageFailure {
+  void onlyWhatChangedTravelsAndCopiesShareOneImage() throws StorageSystemException {
     var image = ceph.create(pool, "source");
     ceph.write("rbd/source", 4 * MIB - 8192, 16384, 1);
     ceph.write("rbd/source", 8 * MIB, 65536, 2);
     var first = expectCopied(ceph.snapshot(image, "source-1"), tenant, "copy-1");
 
-    ceph.apply(new Change.ExtendVolume(image, SIZE + 4 * MIB, Change.WithFileSystem.LEAVE));
+    ceph.apply(new Change.ExtendVolume(image, SIZE + 4 * MIB, Change.FileSystemResize.LEAVE));
     ceph.write("rbd/source", 4 * MIB, 4096, 3);
     ceph.write("rbd/source", 8 * MIB, (int) (4 * MIB), 0);
     ceph.write("rbd/source", SIZE, 4096, 4);
     var second = expectCopied(ceph.snapshot(image, "source-2"), tenant, "copy-2");
 
-    assertThat(second.carriedBytes()).isEqualTo(8192);
+    assertThat(second.transferredBytes()).isEqualTo(8192);
     var holder =
         String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
     assertThat(ceph.paths(TENANT)).contains(holder + "@copy-1", holder + "@copy-2");
-    assertThat(ceph.system().outline().volumes()).extracting(Volume::name).doesNotContain(holder);
+    assertThat(ceph.system().basicInventory().volumes()).extracting(Volume::name).doesNotContain(holder);
 
     expectCopied(second.volume(), pool, "source-2");
     ceph.apply(new Change.Delete(first.volume()));
-    ceph.apply(new Change.SetTags(second.volume(), tags(), tags(OwnTags.hold("copy"))));
+    ceph.apply(new Change.SetTags(second.volume(), tags(), tags(VolumeTags.hold("copy"))));
     ceph.apply(new Change.Delete(second.volume()));
     assertThat(ceph.paths(TENANT)).noneMatch(path -> path.startsWith(holder));
   }
 
   @Test
-  void aCopyLosesWhatAShrinkOrARollbackHasTaken() throws StorageFailure {
+  void aCopyLosesWhatAShrinkOrARollbackHasTaken() throws StorageSystemException {
     var image = ceph.create(pool, "tidal");
     ceph.write("rbd/tidal", 0, 4096, 1);
     var early = ceph.snapshot(image, "tidal-0");
@@ -246,7 +246,7 @@ abstract class ChangesSuite {
     expectCopied(ceph.snapshot(image, "tidal-1"), tenant, "flood");
 
     ceph.apply(new Change.ShrinkVolume(image, 5 * MIB));
-    ceph.apply(new Change.ExtendVolume(image, SIZE, Change.WithFileSystem.LEAVE));
+    ceph.apply(new Change.ExtendVolume(image, SIZE, Change.FileSystemResize.LEAVE));
     assertThat(expectCopied(ceph.snapshot(image, "tidal-2"), tenant, "ebb").base()).isPresent();
 
     ceph.apply(new Change.RollBack(image, early, true, null));
@@ -254,7 +254,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void aCloneIsCopiedWithWhatItInheritsAndWithoutWhatItDiscarded() throws StorageFailure {
+  void aCloneIsCopiedWithWhatItInheritsAndWithoutWhatItDiscarded() throws StorageSystemException {
     var image = ceph.create(pool, "parent");
     ceph.write("rbd/parent", 0, (int) SIZE, 1);
     var base = ceph.snapshot(image, "parent-1");
@@ -271,7 +271,7 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void aCopyThatWasStoppedGoesOn() throws StorageFailure {
+  void aCopyThatWasStoppedGoesOn() throws StorageSystemException {
     var image = ceph.create(pool, "slow");
     ceph.write("rbd/slow", 0, (int) (5 * MIB), 5);
     var snapshot = ceph.snapshot(image, "slow-1");

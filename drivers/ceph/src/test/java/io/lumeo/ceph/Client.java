@@ -6,13 +6,13 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ record Client(StorageSystem system, CephClient other) {
 
   /// The driver and others on one host.
   static Client of(CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new Client(
         CephDriver.on(host, "ceph", options, state, clock, VolumeInspector.NONE),
         new CephClient(host, CephSettings.of("ceph", options)));
@@ -48,43 +48,43 @@ record Client(StorageSystem system, CephClient other) {
     return new Change.CreateSnapshot(volume, name, null, true, true, tags());
   }
 
-  Outcome apply(Change change) throws StorageFailure {
+  PlanOutcome apply(Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// Applies a change and returns the uuid of the volume created from `source`.
-  String make(Change change, String source) throws StorageFailure {
+  String make(Change change, String source) throws StorageSystemException {
     return apply(change).volumes().stream()
         .filter(uuid -> !uuid.equals(source))
         .findFirst()
         .orElseThrow();
   }
 
-  String pool(String name) throws StorageFailure {
-    return system.outline().pool(name).orElseThrow().uuid();
+  String pool(String name) throws StorageSystemException {
+    return system.basicInventory().pool(name).orElseThrow().uuid();
   }
 
-  String create(String pool, String name) throws StorageFailure {
+  String create(String pool, String name) throws StorageSystemException {
     return make(new Change.CreateVolume(pool, name, SIZE, tags()), pool);
   }
 
-  String snapshot(String volume, String name) throws StorageFailure {
+  String snapshot(String volume, String name) throws StorageSystemException {
     return make(snapshotOf(volume, name), volume);
   }
 
-  Volume volume(String nameOrUuid) throws StorageFailure {
+  Volume volume(String nameOrUuid) throws StorageSystemException {
     return system
         .inventory()
         .volume(nameOrUuid)
         .orElseThrow(() -> new AssertionError("no " + nameOrUuid));
   }
 
-  String rbd(String... arguments) throws StorageFailure {
+  String rbd(String... arguments) throws StorageSystemException {
     return other.expectSuccess(HostCommand.of(other.rbd(arguments)).withBinaryOutput());
   }
 
   /// The images and snapshots as `rbd` lists them.
-  List<String> paths(String namespace) throws StorageFailure {
+  List<String> paths(String namespace) throws StorageSystemException {
     var paths = new ArrayList<String>();
     for (var row : other.ask(other.rbd("ls", "--long", namespace)).each()) {
       paths.add(
@@ -95,7 +95,7 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   /// Fills a range with a value; 0 discards it.
-  void write(String spec, long offset, int lengthBytes, int value) throws StorageFailure {
+  void write(String spec, long offset, int lengthBytes, int value) throws StorageSystemException {
     var data = new byte[value == 0 ? 0 : lengthBytes];
     Arrays.fill(data, (byte) value);
     var diff =
@@ -112,18 +112,18 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   /// Reads the full content with a different tool than the driver uses.
-  ByteBuffer content(String spec) throws StorageFailure {
+  ByteBuffer content(String spec) throws StorageSystemException {
     return ByteBuffer.wrap(
         rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  ByteBuffer contentOf(String uuid) throws StorageFailure {
+  ByteBuffer contentOf(String uuid) throws StorageSystemException {
     return content(String.valueOf(system.details(uuid).get("rbd")));
   }
 
-  List<Problem> problems() throws StorageFailure {
+  List<Problem> problems() throws StorageSystemException {
     return system
-        .diagnose(inventory -> new Advisor(inventory, system::preview, List.of()))
+        .diagnose(inventory -> new RemedyAdvisor(inventory, system::preview, List.of()))
         .problems();
   }
 }

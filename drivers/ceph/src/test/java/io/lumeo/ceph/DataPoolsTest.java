@@ -9,14 +9,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +34,7 @@ class DataPoolsTest {
   private String db;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageSystemException {
     ec.isErasureCoded = true;
     ec.quotaBytes = 64 * MIB;
     ec.storedBytes = 60 * MIB;
@@ -44,7 +44,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void itIsAPoolWithItsOwnFiguresWhoseQuotaCanBeRaised() throws StorageFailure {
+  void itIsAPoolWithItsOwnFiguresWhoseQuotaCanBeRaised() throws StorageSystemException {
     var data = ceph.volume(db).dataPool();
 
     assertThat(ceph.system().inventory().pools())
@@ -60,11 +60,11 @@ class DataPoolsTest {
 
     assertThat(ceph.system().usage())
         .extracting(UsageSample::uuid, UsageSample::data)
-        .contains(tuple(data, new Usage(128 * MIB, 60 * MIB)));
+        .contains(tuple(data, new SpaceUsage(128 * MIB, 60 * MIB)));
   }
 
   @Test
-  void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageFailure {
+  void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageSystemException {
     var clone = ceph.make(new Change.CreateClone(db, "twin", true, tags()), db);
 
     var plain = ceph.create(ceph.pool("rbd"), "plain");
@@ -76,7 +76,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aPoolThatIsNewerThanTheMapIsFoundLater() throws StorageFailure {
+  void aPoolThatIsNewerThanTheMapIsFoundLater() throws StorageSystemException {
     var pool = ceph.volume(db).pool();
     host.addPool("newer");
     ceph.rbd("create", "--size", SIZE + "B", "--data-pool=newer", "rbd/log");
@@ -86,7 +86,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aNamespaceTakesTheSpaceOfItsPool() throws StorageFailure {
+  void aNamespaceTakesTheSpaceOfItsPool() throws StorageSystemException {
     ceph.rbd("namespace", "create", "rbd/tenant");
     var image = ceph.create(ceph.pool("rbd/tenant"), "vm");
 
@@ -94,25 +94,25 @@ class DataPoolsTest {
   }
 
   @Test
-  void spaceThatPoolsAndNamespacesShareCountsOnce() throws StorageFailure {
+  void spaceThatPoolsAndNamespacesShareCountsOnce() throws StorageSystemException {
     ceph.rbd("namespace", "create", "rbd/tenant");
     host.rbd.storedBytes = 10 * MIB;
-    assertThat(ceph.system().inventory().space())
-        .isEqualTo(new Usage(70 * MIB + (1L << 32), 70 * MIB));
+    assertThat(ceph.system().inventory().totalSpace())
+        .isEqualTo(new SpaceUsage(70 * MIB + (1L << 32), 70 * MIB));
 
     host.rbd.quotaBytes = 100 * MIB;
 
-    assertThat(ceph.system().inventory().space()).isEqualTo(new Usage(164 * MIB, 70 * MIB));
+    assertThat(ceph.system().inventory().totalSpace()).isEqualTo(new SpaceUsage(164 * MIB, 70 * MIB));
   }
 
   @Test
-  void whenItIsFullOnlyWhatWouldWaitForItIsRefused() throws StorageFailure {
+  void whenItIsFullOnlyWhatWouldWaitForItIsRefused() throws StorageSystemException {
     var monday = ceph.snapshot(db, "monday");
     ec.flags.add("full_quota");
 
     assertThat(ceph.system().inventory().pools())
         .extracting(pool -> pool.health().state())
-        .containsExactly(Health.State.OK, Health.State.OUT_OF_SPACE);
+        .containsExactly(HealthStatus.State.OK, HealthStatus.State.OUT_OF_SPACE);
     assertThatThrownBy(() -> ceph.system().plan(snapshotOf(db, "tuesday")))
         .isInstanceOf(OutOfSpace.class)
         .hasMessageContaining("pool ec is full");
@@ -122,15 +122,15 @@ class DataPoolsTest {
   }
 
   @Test
-  void aCopyNeedsRoomWhereNewImagesGetTheirData() throws StorageFailure {
+  void aCopyNeedsRoomWhereNewImagesGetTheirData() throws StorageSystemException {
     ceph.write("rbd/db", 0, (int) (5 * MIB), 1);
     var monday = ceph.snapshot(db, "monday");
     ceph.rbd("namespace", "create", "rbd/tenant");
     host.rbd.defaultDataPool = "ec";
     var copier =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
-    var request = new CopyRequest(monday, ceph.pool("rbd/tenant"), "copy", tags(), "copy");
-    assertThatThrownBy(() -> copier.rehearse(request)).isInstanceOf(OutOfSpace.class);
+    var request = new SnapshotCopyRequest(monday, ceph.pool("rbd/tenant"), "copy", tags(), "copy");
+    assertThatThrownBy(() -> copier.dryRun(request)).isInstanceOf(OutOfSpace.class);
 
     ec.storedBytes = 0;
 

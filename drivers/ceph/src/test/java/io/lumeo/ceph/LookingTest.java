@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Denied;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.health.ChangeRemedies;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.health.ChangeRemedyConverter;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ScriptedCommands;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ class LookingTest {
   private Client ceph;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageSystemException {
     state = directory;
     ceph =
         Client.of(
@@ -55,14 +55,14 @@ class LookingTest {
   void anotherHostOrFileIsNotTakenForTheClusterOfThisHost() {
     var driver = new CephDriver();
 
-    assertThat(driver.isThatOfThisHost(Map.of("user", "lumeo", "pools", "rbd"))).isTrue();
-    assertThat(driver.isThatOfThisHost(Map.of("conf", "/etc/ceph/ceph.conf"))).isTrue();
-    assertThat(driver.isThatOfThisHost(Map.of("conf", state + "/other.conf"))).isFalse();
-    assertThat(driver.isThatOfThisHost(Map.of("client", "mon1"))).isFalse();
+    assertThat(driver.matchesLocalSystem(Map.of("user", "lumeo", "pools", "rbd"))).isTrue();
+    assertThat(driver.matchesLocalSystem(Map.of("conf", "/etc/ceph/ceph.conf"))).isTrue();
+    assertThat(driver.matchesLocalSystem(Map.of("conf", state + "/other.conf"))).isFalse();
+    assertThat(driver.matchesLocalSystem(Map.of("client", "mon1"))).isFalse();
   }
 
   @Test
-  void anAddressTellsQemuHowToFindTheCluster() throws StorageFailure {
+  void anAddressTellsQemuHowToFindTheCluster() throws StorageSystemException {
     ceph.rbd("create", "rbd/a:b", "--size", "8388608B");
     var options = Map.of("conf", "/etc/big.conf", "user", "vm");
     assertThat(
@@ -71,14 +71,14 @@ class LookingTest {
         .containsExactly("rbd:rbd/a\\:b:conf=/etc/big.conf:id=vm");
   }
 
-  private int processesOfALook() throws StorageFailure {
+  private int processesOfALook() throws StorageSystemException {
     host.ran.clear();
     ceph.problems();
     return host.ran.size();
   }
 
   @Test
-  void outlinesShareTheirFiguresUntilThoseAreOldOrAPoolChanges() throws StorageFailure {
+  void outlinesShareTheirFiguresUntilThoseAreOldOrAPoolChanges() throws StorageSystemException {
     var now = new AtomicReference<>(Instant.EPOCH);
     var system = Client.of(host, Map.of(), state, now::get).system();
     var runs = new ArrayList<Long>();
@@ -86,7 +86,7 @@ class LookingTest {
       now.set(Instant.ofEpochSecond(second));
       host.rbd.quotaBytes = second < 32 ? 0 : 8 * MIB;
       host.ran.clear();
-      system.outline();
+      system.basicInventory();
       runs.add(host.ran.stream().filter(it -> it.program().equals("ceph")).count());
     }
 
@@ -94,7 +94,7 @@ class LookingTest {
   }
 
   @Test
-  void aLookCostsNoProcessPerImageOnceItKnowsThem() throws StorageFailure {
+  void aLookCostsNoProcessPerImageOnceItKnowsThem() throws StorageSystemException {
     ceph.rbd("create", "--size", "512B", "rbd/one");
     processesOfALook();
     int few = processesOfALook();
@@ -136,7 +136,7 @@ class LookingTest {
         "OSD_FLAGS FLAG_LEFT_SET",
         "OF_A_LATER_RELEASE TOOL_WARNING"
       })
-  void aHealthCheckIsToldInCephsWordsWithACommand(String row) throws StorageFailure {
+  void aHealthCheckIsToldInCephsWordsWithACommand(String row) throws StorageSystemException {
     var fields = row.split(" ", 2);
     var words = "so it says at length".repeat(6);
     warn(fields[0], words + "\033", false);
@@ -154,21 +154,21 @@ class LookingTest {
   @ParameterizedTest
   @ValueSource(strings = {"MON_DOWN", "MON_CLOCK_SKEW", "OSD_NEARFULL", "OSD_SCRUB_ERRORS"})
   void aClusterWideCheckIsAWarningUnlessMutedOrReplicasAreMissing(String code)
-      throws StorageFailure {
+      throws StorageSystemException {
     warn(code, "summary", true);
-    assertThat(poolStates()).containsOnly(Health.State.OK);
+    assertThat(poolStates()).containsOnly(HealthStatus.State.OK);
     warn(code, "summary", false);
-    assertThat(poolStates()).containsOnly(Health.State.WARNING);
+    assertThat(poolStates()).containsOnly(HealthStatus.State.WARNING);
     warn("PG_DEGRADED", "summary", false);
-    assertThat(poolStates()).containsOnly(Health.State.DEGRADED);
+    assertThat(poolStates()).containsOnly(HealthStatus.State.DEGRADED);
   }
 
-  private List<Health.State> poolStates() throws StorageFailure {
+  private List<HealthStatus.State> poolStates() throws StorageSystemException {
     return ceph.system().inventory().pools().stream().map(pool -> pool.health().state()).toList();
   }
 
   @Test
-  void whatCephDoesNotMindIsFoundToo() throws StorageFailure {
+  void whatCephDoesNotMindIsFoundToo() throws StorageSystemException {
     host.flags.addAll(List.of("noout", "sortbitwise", "pauserd", "pausewr"));
     host.versions.put("ceph version 18.2.7 (6b0e988052ec) reef (stable)", 1);
     host.rbd.replicas = 2;
@@ -200,7 +200,7 @@ class LookingTest {
   }
 
   @Test
-  void theOldestOfTheSnapshotsThatHoldSpaceIsOfferedForDeletion() throws StorageFailure {
+  void theOldestOfTheSnapshotsThatHoldSpaceIsOfferedForDeletion() throws StorageSystemException {
     var now = new AtomicReference<>(Instant.parse("2026-03-01T00:00:00Z"));
     ceph = Client.of(host, Map.of(), state, now::get);
     var volume = ceph.create(ceph.pool("rbd"), "db");
@@ -213,19 +213,19 @@ class LookingTest {
 
     assertThat(ceph.problems())
         .filteredOn(problem -> problem.code() == ProblemCode.SNAPSHOTS_HOLD_SPACE)
-        .map(problem -> ChangeRemedies.change(problem.remedies().getFirst()))
+        .map(problem -> ChangeRemedyConverter.toChange(problem.remedies().getFirst()))
         .containsExactly(new Change.Delete(old));
   }
 
   @Test
-  void aFullPoolThatIsNotShownIsToldOf() throws StorageFailure {
+  void aFullPoolThatIsNotShownIsToldOf() throws StorageSystemException {
     warn("POOL_FULL", "1 pool(s) full", false);
 
     assertThat(ceph.problems()).extracting(Problem::subject).containsExactly("POOL_FULL");
   }
 
   @Test
-  void aPoolDoesNotGrowWhenAnOsdIsDown() throws StorageFailure {
+  void aPoolDoesNotGrowWhenAnOsdIsDown() throws StorageSystemException {
     var before = ceph.system().inventory().pools().getFirst().data();
 
     host.isOsdDown = true;
@@ -234,11 +234,11 @@ class LookingTest {
   }
 
   @Test
-  void onlyAQuotaCountsHolesAndGoesOnDoingSoWithoutAManager() throws StorageFailure {
+  void onlyAQuotaCountsHolesAndGoesOnDoingSoWithoutAManager() throws StorageSystemException {
     host.rbd.holeBytes = 4 * MIB;
-    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(MIB);
+    assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes()).isEqualTo(MIB);
     host.rbd.quotaBytes = 8 * MIB;
-    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
+    assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
 
     warn("MGR_DOWN", "no active mgr", false);
 
@@ -246,7 +246,7 @@ class LookingTest {
   }
 
   @Test
-  void noLookNeedsAManager() throws StorageFailure {
+  void noLookNeedsAManager() throws StorageSystemException {
     var denied = inventoryWhere("pg", ScriptedCommands.failure(13, "Error EACCES: access denied"));
     assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);
 
@@ -256,7 +256,7 @@ class LookingTest {
   }
 
   @Test
-  void whatOnlyAnAdministratorMayIsNotAdvisedToLumeosUser() throws StorageFailure {
+  void whatOnlyAnAdministratorMayIsNotAdvisedToLumeosUser() throws StorageSystemException {
     host.flags.add("noout");
     var options = Map.of("user", "lumeo", "keyring", "/k", "conf", "/c");
 
@@ -266,14 +266,14 @@ class LookingTest {
   }
 
   @Test
-  void aQuotaOfObjectsLimitsAPoolToo() throws StorageFailure {
+  void aQuotaOfObjectsLimitsAPoolToo() throws StorageSystemException {
     host.rbd.quotaObjects = 12;
 
     assertThat(ceph.system().usage().getFirst().data().freeBytes()).isEqualTo(8 * MIB);
   }
 
   @Test
-  void whatRbdWouldMisreadIsLeftOutWithAWarning() throws StorageFailure {
+  void whatRbdWouldMisreadIsLeftOutWithAWarning() throws StorageSystemException {
     host.addPool("--conf=x");
     host.addPool("a@b");
     host.omaps.put("rbd/c@d", new TreeMap<>());
@@ -289,7 +289,7 @@ class LookingTest {
   }
 
   /// Scans the cluster with the first result of one command replaced.
-  private Inventory inventoryWhere(String word, CommandResult first) throws StorageFailure {
+  private Inventory inventoryWhere(String word, CommandResult first) throws StorageSystemException {
     var isFirst = new AtomicBoolean(true);
     var changed =
         ScriptedCommands.answering(
@@ -303,7 +303,7 @@ class LookingTest {
   }
 
   @Test
-  void aListingThatSkippedAnImageIsMadeAgain() throws StorageFailure {
+  void aListingThatSkippedAnImageIsMadeAgain() throws StorageSystemException {
     var seen =
         inventoryWhere(
             "--long",
@@ -314,7 +314,7 @@ class LookingTest {
   }
 
   @Test
-  void sizesThatCannotBeCountedCostNoInventory() throws StorageFailure {
+  void sizesThatCannotBeCountedCostNoInventory() throws StorageSystemException {
     var seen = inventoryWhere("du", ScriptedCommands.failure(5, "rbd: du failed: (5) I/O error"));
 
     assertThat(seen.volumes()).hasSize(2).allMatch(volume -> volume.data() == null);
@@ -322,7 +322,7 @@ class LookingTest {
   }
 
   @Test
-  void anInvalidObjectMapIsToldWithItsCure() throws StorageFailure {
+  void anInvalidObjectMapIsToldWithItsCure() throws StorageSystemException {
     var seen =
         inventoryWhere(
             "du",
@@ -335,7 +335,7 @@ class LookingTest {
   }
 
   @Test
-  void aDamagedLabelCostsItsTagsAndNoMore() throws StorageFailure {
+  void aDamagedLabelCostsItsTagsAndNoMore() throws StorageSystemException {
     var pool = ceph.pool("rbd");
     ceph.create(pool, "hit");
     var spared = ceph.create(pool, "spared");
@@ -346,12 +346,12 @@ class LookingTest {
         .singleElement()
         .asString()
         .contains("cannot read label");
-    assertThat(ceph.volume("rbd/hit").can(Capability.TRASH)).isFalse();
-    assertThat(ceph.volume(spared).can(Capability.TRASH)).isTrue();
+    assertThat(ceph.volume("rbd/hit").supports(StorageCapability.TRASH)).isFalse();
+    assertThat(ceph.volume(spared).supports(StorageCapability.TRASH)).isTrue();
   }
 
   @Test
-  void aKeyIsInNoMessage() throws StorageFailure {
+  void aKeyIsInNoMessage() throws StorageSystemException {
     for (var option : List.of("keyring", "user", "conf")) {
       assertThatThrownBy(() ->
               new CephDriver().open("ceph", Map.of(option, KEY), state, InstantSource.system()))
@@ -389,7 +389,7 @@ class LookingTest {
   }
 
   @Test
-  void adviceNamesTheHostAndTheUser() throws StorageFailure {
+  void adviceNamesTheHostAndTheUser() throws StorageSystemException {
     var settings =
         CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));
 
@@ -399,7 +399,7 @@ class LookingTest {
   }
 
   @Test
-  void anAnswerThatIsNotUnderstoodIsNoEmptyCluster() throws StorageFailure {
+  void anAnswerThatIsNotUnderstoodIsNoEmptyCluster() throws StorageSystemException {
     var odd =
         Client.of(
             ScriptedCommands.answering(_ -> ScriptedCommands.success("{}")),

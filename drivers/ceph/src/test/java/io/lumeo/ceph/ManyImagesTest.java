@@ -5,11 +5,11 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,23 +28,23 @@ class ManyImagesTest {
   private Client ceph;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageSystemException {
     state = directory;
     ceph = open(host, directory);
   }
 
-  private static Client open(MemoryCeph host, Path state) throws StorageFailure {
+  private static Client open(MemoryCeph host, Path state) throws StorageSystemException {
     return Client.of(host, Map.of(), state, InstantSource.fixed(Instant.EPOCH));
   }
 
   private record Cost(int processes, long printedBytes) {}
 
   /// Measures every kind of change, and reading a delta, after one scan.
-  private Cost costAmong(int images) throws StorageFailure {
+  private Cost costAmong(int images) throws StorageSystemException {
     var cluster = new MemoryCeph();
     cluster.populate("rbd", images);
     var client = open(cluster, state.resolve("of-" + images));
-    var seen = client.system().outline();
+    var seen = client.system().basicInventory();
     var pool = seen.pools().getFirst().uuid();
     var image = seen.volume("rbd/vm0").orElseThrow().uuid();
     var daily = seen.volume("rbd/vm0-daily").orElseThrow().uuid();
@@ -54,8 +54,8 @@ class ManyImagesTest {
 
     var noon = client.snapshot(image, "noon");
     client.apply(new Change.Rename(image, "renamed"));
-    assertThat(client.system().delta(noon, daily).written()).containsExactly(new Extent(0, 4096));
-    client.system().open(noon, List.of(new Extent(0, 512)), false).close();
+    assertThat(client.system().delta(noon, daily).written()).containsExactly(new VolumeRange(0, 4096));
+    client.system().open(noon, List.of(new VolumeRange(0, 512)), false).close();
     client.apply(new Change.RollBack(image, noon, true, "safety"));
     var clone = client.make(new Change.CreateClone(noon, "clone", true, tags()), noon);
     client.apply(new Change.Trash(clone, Duration.ZERO));
@@ -72,7 +72,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void changesAmongTenThousandImagesCostWhatTheyCostAlone() throws StorageFailure {
+  void changesAmongTenThousandImagesCostWhatTheyCostAlone() throws StorageSystemException {
     var alone = costAmong(1);
     var among = costAmong(10_000);
 
@@ -83,7 +83,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void anImageIsFollowedWhenOthersRenameItAndGiveItsNameAway() throws StorageFailure {
+  void anImageIsFollowedWhenOthersRenameItAndGiveItsNameAway() throws StorageSystemException {
     var db = ceph.create(ceph.pool("rbd"), "db");
     ceph.rbd("rename", "rbd/db", "rbd/old");
     ceph.rbd("create", "--size", "512B", "rbd/db");
@@ -94,7 +94,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void aSnapshotThatOthersTookAgainIsAnother() throws StorageFailure {
+  void aSnapshotThatOthersTookAgainIsAnother() throws StorageSystemException {
     var monday = ceph.snapshot(ceph.create(ceph.pool("rbd"), "db"), "monday");
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
@@ -103,7 +103,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageFailure {
+  void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageSystemException {
     var pool = ceph.pool("rbd");
     var log = ceph.create(pool, "old");
     ceph.create(pool, "log");
@@ -121,17 +121,17 @@ class ManyImagesTest {
   }
 
   @Test
-  void whatIsAskedOfEachImageIsAskedOnceByAllProcessesAndNotAllAtOnce() throws StorageFailure {
+  void whatIsAskedOfEachImageIsAskedOnceByAllProcessesAndNotAllAtOnce() throws StorageSystemException {
     host.addPool("ec").isErasureCoded = true;
     host.populate("rbd", Facts.MOST_ASKED + 1);
-    assertThat(ceph.system().outline().warnings())
+    assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
         .asString()
         .startsWith("1 images of rbd are assumed to have no data pool");
-    assertThat(open(host, state).system().outline().warnings()).isEmpty();
+    assertThat(open(host, state).system().basicInventory().warnings()).isEmpty();
     host.ran.clear();
 
-    var seen = open(host, state).system().outline();
+    var seen = open(host, state).system().basicInventory();
 
     assertThat(host.ran).hasSizeLessThan(13);
     assertThat(seen.volumes())
@@ -140,7 +140,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void listingsMayPrintMoreThanOtherCommands() throws StorageFailure {
+  void listingsMayPrintMoreThanOtherCommands() throws StorageSystemException {
     host.populate("rbd", 1);
     ceph.system().inventory();
 

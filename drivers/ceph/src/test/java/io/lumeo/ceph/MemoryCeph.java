@@ -7,7 +7,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.content.ChangedExtent;
-import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -260,19 +260,19 @@ final class MemoryCeph implements CommandRunner {
     if (!line.get(3).equals("sum")) {
       return answer(line.subList(line.get(3).equals("frozen") ? 5 : 6, line.size()), input);
     }
-    var digest = new RunDigest();
+    var digest = new PaddedDigest();
     for (var piece : UTF_8.decode(input).toString().lines().toList()) {
       var fields = piece.split("[. ]", -1);
       var image = byId(fields[1]);
       long object = Long.parseLong(fields[2], 16) * OBJECT;
       if (image.blocks.subMap(object, object + OBJECT).isEmpty()) {
-        digest.add(ByteBuffer.allocate(1));
+        digest.update(ByteBuffer.allocate(1));
       }
-      digest.add(
+      digest.update(
           ByteBuffer.wrap(
               read(image, object + Long.parseLong(fields[3]), Integer.parseInt(fields[4]))));
     }
-    return HexFormat.of().formatHex(digest.end()) + "  -\n";
+    return HexFormat.of().formatHex(digest.finish()) + "  -\n";
   }
 
   private Object ceph(List<String> words) {

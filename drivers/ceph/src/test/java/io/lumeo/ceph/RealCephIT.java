@@ -12,11 +12,11 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ScriptedCommands;
@@ -59,7 +59,7 @@ class RealCephIT extends ChangesSuite {
     return client(rig.commands(), CephRig.POOL);
   }
 
-  private Client client(CommandRunner host, String pool) throws StorageFailure {
+  private Client client(CommandRunner host, String pool) throws StorageSystemException {
     var options = new HashMap<>(rig.options());
     options.put("pools", pool);
     return Client.of(host, options, directory.resolve("state"), InstantSource.system());
@@ -126,14 +126,14 @@ class RealCephIT extends ChangesSuite {
     }
   }
 
-  private static void awaitPool(Client ceph, Health.State state) {
+  private static void awaitPool(Client ceph, HealthStatus.State state) {
     await()
         .pollInterval(BETWEEN_LOOKS)
         .until(() -> ceph.system().inventory().pools().getFirst().health().state() == state);
   }
 
   @Test
-  void withAnOsdKilledSnapshotsGoOnAndTheDoctorSaysWhichItIs() throws StorageFailure {
+  void withAnOsdKilledSnapshotsGoOnAndTheDoctorSaysWhichItIs() throws StorageSystemException {
     rig.createPool("steady");
     var ceph = client(rig.commands(), "steady");
     var image = ceph.create(ceph.pool("steady"), "survivor");
@@ -144,7 +144,7 @@ class RealCephIT extends ChangesSuite {
       await()
           .pollInterval(BETWEEN_LOOKS)
           .until(() -> rig.ceph("osd", "pool", "stats", "steady").contains("degraded (33.333%)"));
-      awaitPool(ceph, Health.State.DEGRADED);
+      awaitPool(ceph, HealthStatus.State.DEGRADED);
 
       assertThat(usedBytes(ceph, "steady")).as("it does not seem to grow").isLessThan(9 * MIB);
       assertThat(ceph.contentOf(ceph.snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
@@ -155,10 +155,10 @@ class RealCephIT extends ChangesSuite {
     } finally {
       rig.daemons().restartOsd(1);
     }
-    awaitPool(ceph, Health.State.OK);
+    awaitPool(ceph, HealthStatus.State.OK);
   }
 
-  private static long usedBytes(Client ceph, String pool) throws StorageFailure {
+  private static long usedBytes(Client ceph, String pool) throws StorageSystemException {
     return ceph.system().inventory().pool(pool).orElseThrow().data().usedBytes();
   }
 
@@ -167,7 +167,7 @@ class RealCephIT extends ChangesSuite {
   }
 
   @Test
-  void aFullPoolIsSeenLetsGoOfSnapshotsAndGrows() throws StorageFailure {
+  void aFullPoolIsSeenLetsGoOfSnapshotsAndGrows() throws StorageSystemException {
     rig.createPool("small");
     var ceph = client(rig.commands(), "small");
     var pool = ceph.pool("small");
@@ -175,19 +175,19 @@ class RealCephIT extends ChangesSuite {
     ceph.write("small/glutton", 0, (int) (8 * MIB), 1);
     var snapshot = ceph.snapshot(image, "fat");
     rig.ceph("osd", "pool", "set-quota", "small", "max_bytes", 4 * MIB);
-    awaitPool(ceph, Health.State.OUT_OF_SPACE);
+    awaitPool(ceph, HealthStatus.State.OUT_OF_SPACE);
 
     assertThatThrownBy(() -> ceph.snapshot(image, "more")).isInstanceOf(OutOfSpace.class);
     assertThat(ceph.volume(image).data()).isNotNull();
     ceph.apply(new Change.Delete(snapshot));
     ceph.apply(new Change.ExtendPoolData(pool, 64 * MIB));
 
-    awaitPool(ceph, Health.State.OK);
+    awaitPool(ceph, HealthStatus.State.OK);
     ceph.snapshot(image, "more");
   }
 
   @Test
-  void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageFailure {
+  void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageSystemException {
     rig.createPool("headers");
     rig.createCodedPool("coded");
     rig.rbd("create", "--size", SIZE + "B", "--data-pool=coded", "headers/db");
@@ -203,11 +203,11 @@ class RealCephIT extends ChangesSuite {
     var copy =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change))
             .copy(
-                new CopyRequest(snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
+                new SnapshotCopyRequest(snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
                 ProgressMonitor.none())
             .volume();
 
-    var seen = ceph.system().outline();
+    var seen = ceph.system().basicInventory();
     assertThat(seen.pool(coded).orElseThrow().name()).isEqualTo("coded");
     for (var uuid : List.of(clone, copy)) {
       assertThat(seen.volume(uuid).orElseThrow().dataPool()).isEqualTo(coded);
@@ -224,7 +224,7 @@ class RealCephIT extends ChangesSuite {
         var image = ceph.make(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
         host.mountNew("rbd/" + kind, kind.replaceAll("-.*", ""), kind.replaceAll(".*-", ""));
 
-        ceph.apply(new Change.ExtendVolume(image, 96 * MIB, Change.WithFileSystem.GROW));
+        ceph.apply(new Change.ExtendVolume(image, 96 * MIB, Change.FileSystemResize.GROW));
 
         host.shell("fallocate --length 40M '%s/large'".formatted(MappingHost.mountPoint(kind)));
       }

@@ -8,12 +8,12 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
@@ -42,13 +42,13 @@ class RecordedCephTest {
   }
 
   /// Of the pool that [RealCephIT] makes.
-  static void expectTheExample(CommandRunner host, Path state) throws StorageFailure {
+  static void expectTheExample(CommandRunner host, Path state) throws StorageSystemException {
     var ceph = Client.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =
         ceph.system()
-            .diagnose(inventory -> new Advisor(inventory, ceph.system()::preview, List.of()));
+            .diagnose(inventory -> new RemedyAdvisor(inventory, ceph.system()::preview, List.of()));
     var seen = diagnosis.inventory();
-    var names = new NameResolver(seen);
+    var names = new VolumeNameResolver(seen);
     var golden = names.volume("golden");
     var base = names.snapshot("golden@base");
 
@@ -56,15 +56,15 @@ class RecordedCephTest {
     assertThat(seen.pools())
         .extracting(Pool::name, pool -> pool.data().sizeBytes())
         .containsExactly(tuple(POOL, 256 * MIB), tuple(POOL + "/tenant", 256 * MIB));
-    assertThat(golden.data()).isEqualTo(new Usage(16 * MIB, 8 * MIB));
+    assertThat(golden.data()).isEqualTo(new SpaceUsage(16 * MIB, 8 * MIB));
     assertThat(golden.attributes().exclusiveBytes()).isEqualTo(4 * MIB);
     assertThat(base.tags()).containsExactly(Item.PROTECTED);
     assertThat(base.createdAt()).isNotNull();
     assertThat(names.volume(POOL + "/tenant/vm").origin()).isEqualTo(base.uuid());
     assertThat(names.trashed("old").sizeBytes()).isEqualTo(MIB);
-    assertThat(names.volume("ours").tags()).contains("a".repeat(100), OwnTags.MANAGED);
+    assertThat(names.volume("ours").tags()).contains("a".repeat(100), VolumeTags.MANAGED);
     assertThat(ceph.system().delta(base.uuid(), null).written())
-        .containsExactly(new Extent(0, 8192));
+        .containsExactly(new VolumeRange(0, 8192));
     assertThat(diagnosis.problems())
         .extracting(Problem::code, Problem::subject)
         .contains(

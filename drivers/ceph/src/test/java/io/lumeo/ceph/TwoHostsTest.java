@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Moved;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that Lumeo instances on two hosts do not lose each other's updates.
 class TwoHostsTest {
-  private static final String HOLD = OwnTags.hold("audit");
+  private static final String HOLD = VolumeTags.hold("audit");
 
   private final MemoryCeph host = new MemoryCeph();
   private Instant now = Instant.EPOCH;
@@ -33,14 +33,14 @@ class TwoHostsTest {
   private String monday;
 
   @BeforeEach
-  void begin(@TempDir Path own) throws StorageFailure {
+  void begin(@TempDir Path own) throws StorageSystemException {
     directory = own;
     here = open("here");
     db = here.create(here.pool("rbd"), "db");
     monday = here.snapshot(db, "monday");
   }
 
-  private Client open(String state) throws StorageFailure {
+  private Client open(String state) throws StorageSystemException {
     return Client.of(host, Map.of(), directory.resolve(state), () -> now);
   }
 
@@ -51,7 +51,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aLabelIsReadAndWrittenUnderTheLock() throws StorageFailure {
+  void aLabelIsReadAndWrittenUnderTheLock() throws StorageSystemException {
     var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     var underLock = new ArrayList<Boolean>();
     host.before =
@@ -68,7 +68,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void whoWaitsForTheOtherSeesItsHold() throws StorageFailure {
+  void whoWaitsForTheOtherSeesItsHold() throws StorageSystemException {
     var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     host.locks.put("rbd", "there");
     host.before =
@@ -78,14 +78,14 @@ class TwoHostsTest {
           }
         };
 
-    assertThatThrownBy(() -> here.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> here.system().apply(plan, ProgressMonitor.none())).isInstanceOf(StalePlan.class);
 
     here.apply(plan.change());
     assertThat(here.volume(monday).tags()).contains("a", HOLD);
   }
 
   @Test
-  void afterAStepThatOutlastedTheLockWhatFollowsIsCheckedAgain() throws StorageFailure {
+  void afterAStepThatOutlastedTheLockWhatFollowsIsCheckedAgain() throws StorageSystemException {
     host.before =
         line -> {
           if (line.contains("rollback")) {
@@ -102,7 +102,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aListingThatOutlastedTheLockIsNotBelieved() throws StorageFailure {
+  void aListingThatOutlastedTheLockIsNotBelieved() throws StorageSystemException {
     var hasListed = new AtomicBoolean();
     host.before =
         line -> {
@@ -122,15 +122,15 @@ class TwoHostsTest {
   }
 
   @Test
-  void theCloneOfAnotherHostsInspectionIsLeftToItForADay() throws StorageFailure {
-    here.apply(new Change.CreateClone(monday, "lumeo-verify-1", true, tags(OwnTags.VERIFY)));
+  void theCloneOfAnotherHostsInspectionIsLeftToItForADay() throws StorageSystemException {
+    here.apply(new Change.CreateClone(monday, "lumeo-verify-1", true, tags(VolumeTags.VERIFY)));
     var there = open("there").system();
 
-    assertThat(here.system().unfinished()).hasSize(1);
-    assertThat(there.unfinished()).isEmpty();
-    assertThat(cloneOfHere().system().unfinished()).isEmpty();
+    assertThat(here.system().unfinishedPlans()).hasSize(1);
+    assertThat(there.unfinishedPlans()).isEmpty();
+    assertThat(cloneOfHere().system().unfinishedPlans()).isEmpty();
     now = now.plusSeconds(25 * 3600);
-    assertThat(there.unfinished()).hasSize(1);
+    assertThat(there.unfinishedPlans()).hasSize(1);
   }
 
   /// Another machine with the same state directory.
@@ -159,7 +159,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aStateDirectoryKeepsItsCookieAndSharesItWithNoOther() throws StorageFailure {
+  void aStateDirectoryKeepsItsCookieAndSharesItWithNoOther() throws StorageSystemException {
     var cookies = new ArrayList<String>();
     host.before =
         line -> {

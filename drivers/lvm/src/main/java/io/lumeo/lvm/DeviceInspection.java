@@ -10,9 +10,9 @@ import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.plan.EncryptionPlans;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,21 +27,21 @@ public record DeviceInspection(HostCommands host, Path directory) {
   interface KeyFile {
     /// Returns the key file's path on the host.
     ///
-    /// @throws StorageFailure if the path is unknown
-    String path() throws StorageFailure;
+    /// @throws StorageSystemException if the path is unknown
+    String path() throws StorageSystemException;
   }
 
   /// Inspects an unencrypted device.
   ///
   /// @param writeable whether the device may be modified, as a temporary clone may
-  /// @throws StorageFailure.Unsupported if the device is encrypted
-  public Inspection inspect(
+  /// @throws StorageSystemException.Unsupported if the device is encrypted
+  public InspectionReport inspect(
       String device, boolean writeable, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return inspect(
         device,
         () -> {
-          throw new StorageFailure.Unsupported(
+          throw new StorageSystemException.Unsupported(
               "cannot inspect an encrypted device; unlock it where it is attached and"
                   + " inspect it manually");
         },
@@ -54,15 +54,15 @@ public record DeviceInspection(HostCommands host, Path directory) {
   /// its own name, since the origin with the same uuid is unlocked too.
   ///
   /// @param keyFile called only if the device is encrypted
-  Inspection inspect(
+  InspectionReport inspect(
       String device,
       KeyFile keyFile,
       boolean writeable,
       InspectionRequest request,
       ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var probe = BlockProbe.one(host, device);
-    if (!probe.type().equals(FileSystem.ENCRYPTED)) {
+    if (!probe.type().equals(FileSystemInfo.ENCRYPTED)) {
       return inspect(DiskContent.of(host, device, probe, writeable), request, progress);
     }
     var option = writeable ? "" : "--readonly";
@@ -78,9 +78,9 @@ public record DeviceInspection(HostCommands host, Path directory) {
     }
   }
 
-  private Inspection inspect(
+  private InspectionReport inspect(
       List<DiskContent> contents, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     try (var place = PrivateMount.open(host, directory)) {
       return new ContentInspection(host, contents, place, progress).inspect(request);
     }
@@ -90,7 +90,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
     return "lumeo-verify-" + directory.getFileName();
   }
 
-  private void lock() throws StorageFailure {
+  private void lock() throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       host.expectSuccess(HostCommand.of(EncryptionPlans.closing(unlockedName())).withTimeout(Step.SHORT));
     }
@@ -98,8 +98,8 @@ public record DeviceInspection(HostCommands host, Path directory) {
 
   /// Cleans up after an interrupted inspection.
   ///
-  /// @throws StorageFailure if a command cannot run or the dm-crypt mapping cannot be closed
-  public void removeLeftover() throws StorageFailure {
+  /// @throws StorageSystemException if a command cannot run or the dm-crypt mapping cannot be closed
+  public void removeLeftover() throws StorageSystemException {
     new PrivateMount(host, directory).close();
     if (host.run(HostCommand.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
       lock();

@@ -4,27 +4,27 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Runs a host's commands, mapping their errors to [StorageFailure].
+/// Runs a host's commands, mapping their errors to [StorageSystemException].
 public record HostCommands(CommandRunner commands) {
   private static final Pattern SUDO_REFUSES =
       Pattern.compile("sudo: .*password|not in the sudoers file|is not allowed to ");
 
   /// Runs a command and returns its result regardless of the exit status.
   ///
-  /// @throws StorageFailure if the command cannot start, times out or is interrupted, or the host
+  /// @throws StorageSystemException if the command cannot start, times out or is interrupted, or the host
   ///     is unreachable
-  public CommandResult run(HostCommand command) throws StorageFailure {
+  public CommandResult run(HostCommand command) throws StorageSystemException {
     return call(command.toString(), () -> commands.run(command));
   }
 
   /// Returns a runner with these commands prefetched; see [CommandRunner#prefetch].
   ///
-  /// @throws StorageFailure if the batch cannot be run
-  public HostCommands ahead(List<HostCommand> batch) throws StorageFailure {
+  /// @throws StorageSystemException if the batch cannot be run
+  public HostCommands ahead(List<HostCommand> batch) throws StorageSystemException {
     return call("inventory scan", () -> new HostCommands(commands.prefetch(batch)));
   }
 
@@ -32,39 +32,39 @@ public record HostCommands(CommandRunner commands) {
     T make() throws HostCommandException, InterruptedException;
   }
 
-  private <T> T call(String what, Call<T> call) throws StorageFailure {
+  private <T> T call(String what, Call<T> call) throws StorageSystemException {
     try {
       return call.make();
     } catch (HostCommandException e) {
       throw switch (e) {
         case HostCommandException.NotStarted _ when SUDO_REFUSES.matcher(message(e)).find() ->
-            new StorageFailure.Denied(
+            new StorageSystemException.Denied(
                 message(e) + "; allow sudo to run env on that host without a password, or run as root");
         case HostCommandException.NotStarted notStarted ->
-            new StorageFailure.CommandFailed(message(e), notStarted);
+            new StorageSystemException.CommandFailed(message(e), notStarted);
         case HostCommandException.TimedOut _, HostCommandException.Stuck _ ->
-            new StorageFailure.TimedOut(message(e));
+            new StorageSystemException.TimedOut(message(e));
         case HostCommandException.Unreachable unreachable ->
-            new StorageFailure.Unreachable(message(e), unreachable);
+            new StorageSystemException.Unreachable(message(e), unreachable);
       };
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "%s on %s was interrupted".formatted(what, commands.host()));
     }
   }
 
   /// Runs a command and returns its standard output.
   ///
-  /// @throws StorageFailure if the command cannot run, exits with a non-zero status or exceeds its
+  /// @throws StorageSystemException if the command cannot run, exits with a non-zero status or exceeds its
   ///     output limit
-  public String expectSuccess(HostCommand command) throws StorageFailure {
+  public String expectSuccess(HostCommand command) throws StorageSystemException {
     var result = run(command);
     if (!result.succeeded()) {
       throw failed(command, result);
     }
     if (result.truncated()) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "%s on %s wrote more than %d bytes"
               .formatted(command.program(), commands.host(), command.outputLimitBytes()));
     }
@@ -72,8 +72,8 @@ public record HostCommands(CommandRunner commands) {
   }
 
   /// The failure for a command that exited with an error status.
-  public StorageFailure failed(HostCommand command, CommandResult result) {
-    return new StorageFailure.CommandFailed(
+  public StorageSystemException failed(HostCommand command, CommandResult result) {
+    return new StorageSystemException.CommandFailed(
         "%s on %s exited with status %d: %s"
             .formatted(command.toShortString(), commands.host(), result.exitCode(), result.errorLine()));
   }

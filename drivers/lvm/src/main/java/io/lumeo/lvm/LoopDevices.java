@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import org.jspecify.annotations.Nullable;
 
 /// Attaches and detaches the loop devices of inspections.
@@ -20,7 +20,7 @@ public final class LoopDevices {
   }
 
   /// Detaches all loop devices of a block device, also on an interrupted thread.
-  static void detachAll(HostCommands host, String backing) throws StorageFailure {
+  static void detachAll(HostCommands host, String backing) throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       var loops =
           host.expectSuccess(

@@ -37,28 +37,28 @@ import io.lumeo.lvm.transfer.SnapshotSpaceReader;
 import io.lumeo.lvm.transfer.ThinDelta;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.IncompleteCopies;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanEntry;
-import io.lumeo.storage.plan.PlanExecution;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -77,7 +77,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The LVM driver: the [StorageSystem] of one host, local or over ssh.
 ///
-/// [Planner] decides, as a pure function of the host's state; [PlanExecution] applies, step by
+/// [Planner] decides, as a pure function of the host's state; [PlanExecutor] applies, step by
 /// step, with a [PlanJournal] in the state directory. Thread-safe; changes to one group are
 /// serialized, also across processes.
 public final class LvmSystem implements StorageSystem {
@@ -91,7 +91,7 @@ public final class LvmSystem implements StorageSystem {
   private final DriverRules rules;
   private final Planner planner;
   private final PlanJournal<Step> journal;
-  private final ChangeLocks locks;
+  private final PoolLockManager locks;
   private final MetadataSnapshots metadataSnapshots;
   private final OpenParts openParts;
   private final InstantSource clock;
@@ -132,7 +132,7 @@ public final class LvmSystem implements StorageSystem {
     this.rules = rules;
     this.planner = new Planner(name, rules);
     this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), Step.class);
-    this.locks = new ChangeLocks(stateDirectory.resolve("locks").resolve(name));
+    this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
     this.metadataSnapshots =
         new MetadataSnapshots(
             host, stateDirectory.resolve("metadata-snapshots").resolve(name), locks);
@@ -152,23 +152,23 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     var state = look(reader::read);
     inventoried = state;
     return InventoryMapping.of(name, state);
   }
 
   @Override
-  public Inventory outline() throws StorageFailure {
+  public Inventory basicInventory() throws StorageSystemException {
     return InventoryMapping.of(name, look(reader::readOutline));
   }
 
   @FunctionalInterface
   private interface Reading {
-    HostState read() throws StorageFailure;
+    HostState read() throws StorageSystemException;
   }
 
-  private HostState look(Reading reading) throws StorageFailure {
+  private HostState look(Reading reading) throws StorageSystemException {
     var changes = stateCache.changes();
     var state = reading.read();
     stateCache.keep(state, changes);
@@ -178,13 +178,13 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
     var checkup = checkup();
     return checkup.diagnose(advisors.apply(InventoryMapping.of(name, checkup.state())));
   }
 
   /// Reads the input of the health checks, without side effects on the host or on disk.
-  Checkup checkup() throws StorageFailure {
+  Checkup checkup() throws StorageSystemException {
     var state = look(reader::readInDetail);
     inventoried = state;
     var messages = new ArrayList<>(state.warnings());
@@ -195,7 +195,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public List<UsageSample> usage() throws StorageFailure {
+  public List<UsageSample> usage() throws StorageSystemException {
     var state = known;
     if (state == null) {
       state = reader.readOutline();
@@ -206,8 +206,8 @@ public final class LvmSystem implements StorageSystem {
 
   /// [VolumeDevices#read], with the uuids that the last inventory gave to rolled-back volumes.
   ///
-  /// @throws StorageFailure if the device mapper cannot be queried
-  public Map<String, String> volumeDevices(CommandRunner through) throws StorageFailure {
+  /// @throws StorageSystemException if the device mapper cannot be queried
+  public Map<String, String> volumeDevices(CommandRunner through) throws StorageSystemException {
     var state = known;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
     var devices = new HashMap<>(VolumeDevices.read(through));
@@ -216,33 +216,33 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.readOutline(), pool);
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new SnapshotSpaceReader(host, metadataSnapshots)
         .exclusiveBytes(reader.readOutline(), volumes, progress);
   }
 
   private PlanId newId() {
-    return PlanId.at(clock.instant(), random);
+    return PlanId.generate(clock.instant(), random);
   }
 
   // --- replication
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     var thin = new ThinDelta(host, metadataSnapshots, openParts);
     return withActivePool(snapshot, context -> thin.between(context, snapshot, base));
   }
 
   /// This serves read-only requests, which must not activate a pool.
   @Override
-  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
     var pool = inactivePool(context(snapshot, newId()), snapshot);
     if (pool.isPresent()) {
       throw new Refused("%s is inactive; activate it first".formatted(pool.get().fullName()));
@@ -251,18 +251,18 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private static Optional<VolumeRow> inactivePool(PlanContext context, String volume)
-      throws StorageFailure {
+      throws StorageSystemException {
     return context.group().volume(context.volume(volume).pool()).filter(pool -> !pool.active());
   }
 
   @FunctionalInterface
   private interface MetadataQuery<T> {
-    T run(PlanContext context) throws StorageFailure;
+    T run(PlanContext context) throws StorageSystemException;
   }
 
   /// The metadata of an inactive pool have no device. Opening one of its volumes activates the pool
   /// until that is closed.
-  private <T> T withActivePool(String volume, MetadataQuery<T> query) throws StorageFailure {
+  private <T> T withActivePool(String volume, MetadataQuery<T> query) throws StorageSystemException {
     var context = context(volume, newId());
     if (inactivePool(context, volume).isEmpty()) {
       return query.run(context);
@@ -274,7 +274,7 @@ public final class LvmSystem implements StorageSystem {
 
   /// By default, LVM requires all devices of a volume group to have the same sector size.
   @Override
-  public int sectorBytes(String pool) throws StorageFailure {
+  public int sectorBytes(String pool) throws StorageSystemException {
     var state = stateCache.recent().orElse(null);
     var group =
         Planner.group(state == null ? reader.readOutline() : state, pool)
@@ -290,20 +290,20 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     var thin = new ThinDelta(host, metadataSnapshots, openParts);
     return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
   }
 
   @Override
-  public VolumeParts open(String uuid, List<Extent> parts, boolean writable) throws StorageFailure {
+  public VolumeRangeChannel open(String uuid, List<VolumeRange> parts, boolean writable) throws StorageSystemException {
     commands.checkNotStuck();
     openParts.releaseLeftovers();
     var id = newId();
     var context = context(uuid, id);
     var volume = context.volume(uuid);
     Guards.canBeCopied(context, volume);
-    if (writable && !OwnTags.isArriving(volume.tags())) {
+    if (writable && !VolumeTags.isIncompleteCopy(volume.tags())) {
       throw new Refused(
           "cannot write to %s: it is not an incoming replicated snapshot"
               .formatted(volume.fullName()));
@@ -316,10 +316,10 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// Activates or deactivates a volume. A volume that is in use stays active.
-  private void activate(OpenParts.Inactive volume, boolean active) throws StorageFailure {
-    try (var _ = locks.take(volume.group(), "volume group " + volume.group())) {
+  private void activate(OpenParts.Inactive volume, boolean active) throws StorageSystemException {
+    try (var _ = locks.acquire(volume.group(), "volume group " + volume.group())) {
       execute(new Change.Activate(volume.uuid(), active), ProgressMonitor.none());
-    } catch (StorageFailure.Busy | NotFound inUseOrGone) {
+    } catch (StorageSystemException.Busy | NotFound inUseOrGone) {
       if (active) {
         throw inUseOrGone;
       }
@@ -329,7 +329,7 @@ public final class LvmSystem implements StorageSystem {
   // --- plans
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     var named = withLvmDeviceNames(change);
     if (Planner.dependsOnSettings(change)) {
       reader.forgetSettings();
@@ -340,9 +340,9 @@ public final class LvmSystem implements StorageSystem {
   /// Cached state is safe: applying rereads it, and LVM itself refuses a volume in a pool above its
   /// threshold. A refusal or an empty plan is confirmed against fresh state.
   @Override
-  public Plan planFromLastLook(Change change) throws StorageFailure {
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
     var state = stateCache.recent();
-    if (state.isEmpty() || change instanceof Change.SetSelfExtension) {
+    if (state.isEmpty() || change instanceof Change.SetAutoExtend) {
       return plan(change);
     }
     try {
@@ -350,14 +350,14 @@ public final class LvmSystem implements StorageSystem {
       var probed = wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted);
       var plan = draft(withLvmDeviceNames(change), newId(), probed).plan();
       return plan.isEmpty() ? plan(change) : plan;
-    } catch (StorageFailure.NotFound | Refused | StorageFailure.Busy mayBeOld) {
+    } catch (StorageSystemException.NotFound | Refused | StorageSystemException.Busy mayBeOld) {
       return plan(change);
     }
   }
 
   /// Does not detect missing programs; only real planning does.
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     var state = inventoried;
     return state == null
         ? StorageSystem.super.preview(change)
@@ -366,7 +366,7 @@ public final class LvmSystem implements StorageSystem {
 
   /// The change with its new devices under LVM's names. Users give links such as `/dev/disk/by-id`,
   /// but the postcondition looks for the name that LVM reports.
-  private Change withLvmDeviceNames(Change change) throws StorageFailure {
+  private Change withLvmDeviceNames(Change change) throws StorageSystemException {
     if (!(change instanceof Change.AddDevices add)) {
       return change;
     }
@@ -376,16 +376,16 @@ public final class LvmSystem implements StorageSystem {
     return new Change.AddDevices(add.pool(), DeviceNames.read(host).of(add.devices()));
   }
 
-  private HostState look(Change change) throws StorageFailure {
+  private HostState look(Change change) throws StorageSystemException {
     return reader.read(Planner.contentWanted(change));
   }
 
-  private Draft<Step> draft(Change change, PlanId id, HostState state) throws StorageFailure {
+  private ExecutablePlan<Step> draft(Change change, PlanId id, HostState state) throws StorageSystemException {
     return planner.plan(state, planInputs(change, state), change, id);
   }
 
   /// Gathers the planning inputs that are not part of the host's LVM state.
-  private PlanInputs planInputs(Change change, HostState state) throws StorageFailure {
+  private PlanInputs planInputs(Change change, HostState state) throws StorageSystemException {
     return switch (change) {
       case Change.AddDevices c -> new PlanInputs(probe(c.devices()), Set.of(), Map.of());
       case Change.RestoreGroupMetadata c -> new PlanInputs(Map.of(), Set.of(), backup(c.backup()));
@@ -402,7 +402,7 @@ public final class LvmSystem implements StorageSystem {
     };
   }
 
-  private PlanInputs toSnapshot(String uuid, HostState state) throws StorageFailure {
+  private PlanInputs toSnapshot(String uuid, HostState state) throws StorageSystemException {
     var origin = state.report().volume(uuid);
     var thick = origin.filter(volume -> !volume.isThin());
     return new PlanInputs(
@@ -414,7 +414,7 @@ public final class LvmSystem implements StorageSystem {
         origin.isEmpty() ? List.of() : new LayeredMounts(host).above(origin.get()));
   }
 
-  private static boolean hasCacheVolume(String uuid, HostState state) throws StorageFailure {
+  private static boolean hasCacheVolume(String uuid, HostState state) throws StorageSystemException {
     var volume = state.report().volume(uuid);
     return Planner.group(state, uuid)
         .flatMap(group -> volume.map(group::hasCacheVolume))
@@ -422,7 +422,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// @param keyFile a key file that must exist; null to use the recorded one
-  private PlanInputs toEncrypt(@Nullable String keyFile) throws StorageFailure {
+  private PlanInputs toEncrypt(@Nullable String keyFile) throws StorageSystemException {
     if (!reader.has(EncryptionPlans.TOOL)) {
       return new PlanInputs(Map.of(), Set.of(EncryptionPlans.TOOL), Map.of());
     }
@@ -438,27 +438,27 @@ public final class LvmSystem implements StorageSystem {
     return PlanInputs.NONE;
   }
 
-  private Map<String, Content> probe(List<String> devices) throws StorageFailure {
+  private Map<String, Content> probe(List<String> devices) throws StorageSystemException {
     var contents = new HashMap<String, Content>();
     for (var device : devices) {
       Names.checkDevice(device);
       try {
         contents.put(device, reader.probe(device));
-      } catch (StorageFailure.CommandFailed notThere) {
+      } catch (StorageSystemException.CommandFailed notThere) {
         throw new NotFound("cannot poll %s: %s".formatted(device, notThere.getMessage()));
       }
     }
     return contents;
   }
 
-  private Map<String, String> backup(String backup) throws StorageFailure {
+  private Map<String, String> backup(String backup) throws StorageSystemException {
     Names.checkFile(backup);
     var result = host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
   /// Returns the programs that are needed to grow this file system but are not installed.
-  private Set<String> missing(String volume, HostState state) throws StorageFailure {
+  private Set<String> missing(String volume, HostState state) throws StorageSystemException {
     var missing = new HashSet<String>();
     for (var tool : state.content(volume).map(LvmSystem::toolsToGrow).orElse(List.of())) {
       if (!reader.has(tool)) {
@@ -480,10 +480,10 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
-    plan.checkMadeBy(name);
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
-      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
@@ -491,7 +491,7 @@ public final class LvmSystem implements StorageSystem {
       var outcome = run(replan(plan, state), state, progress);
       return backupPruner.removeAfter(outcome, group(plan, state));
     } finally {
-      if (plan.change() instanceof Change.SetSelfExtension) {
+      if (plan.change() instanceof Change.SetAutoExtend) {
         reader.forgetSettings();
       }
     }
@@ -499,24 +499,24 @@ public final class LvmSystem implements StorageSystem {
 
   /// Takes the lock for a plan. A trim takes hours and must not block its group's growth, so it
   /// locks only its volume.
-  private ChangeLocks.Held lock(Plan plan) throws StorageFailure {
+  private PoolLockManager.HeldLock lock(Plan plan) throws StorageSystemException {
     return plan.change() instanceof Change.Trim(var volume)
-        ? locks.take(volume, "volume " + volume)
-        : locks.take(plan.pool(), "volume group " + plan.pool());
+        ? locks.acquire(volume, "volume " + volume)
+        : locks.acquire(plan.pool(), "volume group " + plan.pool());
   }
 
   @FunctionalInterface
   private interface Action {
-    Outcome run(PlanExecution<Step> execution) throws StorageFailure;
+    PlanOutcome run(PlanExecutor<Step> execution) throws StorageSystemException;
   }
 
-  private Outcome runJournaled(
-      PlanEntry<Step> entry, HostState state, ProgressMonitor progress, Action action)
-      throws StorageFailure {
+  private PlanOutcome runJournaled(
+      PlanJournalEntry<Step> entry, HostState state, ProgressMonitor progress, Action action)
+      throws StorageSystemException {
     var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
     var begun = stateCache.begin();
     try {
-      return action.run(new PlanExecution<>(steps, journal, progress, entry));
+      return action.run(new PlanExecutor<>(steps, journal, progress, entry));
     } finally {
       stateCache.end(begun, steps.seen());
     }
@@ -524,16 +524,16 @@ public final class LvmSystem implements StorageSystem {
 
   /// Replans against the current state, so guards and preconditions are rechecked and only an
   /// identical plan runs.
-  private Draft<Step> replan(Plan plan, HostState state) throws StorageFailure {
+  private ExecutablePlan<Step> replan(Plan plan, HostState state) throws StorageSystemException {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
-      throw new Moved(
+      throw new StalePlan(
           "volume group %s is at sequence %d, but the plan was created at %d; plan again"
               .formatted(group.name(), group.sequence(), plan.sequence()));
     }
     var draft = draft(plan.change(), new PlanId(plan.id()), state);
-    if (!draft.doesTheSameAs(plan)) {
-      throw new Moved("the host has changed and the plan is out of date; plan again");
+    if (!draft.hasSameSteps(plan)) {
+      throw new StalePlan("the host has changed and the plan is out of date; plan again");
     }
     return draft;
   }
@@ -549,7 +549,7 @@ public final class LvmSystem implements StorageSystem {
   // --- unfinished plans
 
   @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
     var all = new ArrayList<>(journal.unfinished());
     var state = reader.readOutline();
     metadataSnapshots.releaseLeftovers(state);
@@ -557,34 +557,34 @@ public final class LvmSystem implements StorageSystem {
     cleanUpInspections();
     for (var draft : leftClones(state)) {
       var id = new PlanId(draft.plan().id());
-      all.add(new UnfinishedPlan(draft.plan(), id.moment(), 0));
+      all.add(new UnfinishedPlan(draft.plan(), id.timestamp(), 0));
     }
     return all;
   }
 
   @Override
-  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     boolean mayHaveLeftSomething =
-        seen.volumes().stream().anyMatch(volume -> volume.tags().contains(OwnTags.VERIFY))
+        seen.volumes().stream().anyMatch(volume -> volume.tags().contains(VolumeTags.VERIFY))
             || seen.pools().stream().anyMatch(pool -> metadataSnapshots.isMarked(pool.uuid()))
             || openParts.isAnyMarked()
             || !inspections().isEmpty();
-    return mayHaveLeftSomething || !journal.unfinished().isEmpty() ? unfinished() : List.of();
+    return mayHaveLeftSomething || !journal.unfinished().isEmpty() ? unfinishedPlans() : List.of();
   }
 
   /// Returns the ids of inspections that are running or were left by a killed process.
-  private List<String> inspections() throws StorageFailure {
-    return locks.known().stream().filter(PlanId::isOne).toList();
+  private List<String> inspections() throws StorageSystemException {
+    return locks.list().stream().filter(PlanId::isValid).toList();
   }
 
   /// Removes the mounts and dm-crypt mappings of abandoned inspections, which no other process
   /// would notice.
-  private void cleanUpInspections() throws StorageFailure {
+  private void cleanUpInspections() throws StorageSystemException {
     for (var id : inspections()) {
-      try (var held = locks.takeIfFree(id, INSPECTION).orElse(null)) {
+      try (var held = locks.tryAcquire(id, INSPECTION).orElse(null)) {
         if (held != null) {
           inspection(id).removeLeftover();
-          locks.forget(id);
+          locks.delete(id);
         }
       }
     }
@@ -595,13 +595,13 @@ public final class LvmSystem implements StorageSystem {
   ///
   /// A clone may still be mounted by a killed process. It is listed anyway: removal unmounts it
   /// first, and finds any obstacle then.
-  private List<Draft<Step>> leftClones(HostState state) throws StorageFailure {
-    var drafts = new ArrayList<Draft<Step>>();
+  private List<ExecutablePlan<Step>> leftClones(HostState state) throws StorageSystemException {
+    var drafts = new ArrayList<ExecutablePlan<Step>>();
     for (var group : state.report().groups()) {
       for (var volume : group.volumes()) {
-        var run = OwnTags.runIn(volume.tags()).filter(PlanId::isOne);
+        var run = VolumeTags.planIdIn(volume.tags()).filter(PlanId::isValid);
         boolean left =
-            volume.tags().contains(OwnTags.VERIFY)
+            volume.tags().contains(VolumeTags.VERIFY)
                 && run.isPresent()
                 && journal.unfinished(run.get()).isEmpty()
                 && isAbandoned(run.get());
@@ -617,48 +617,48 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// Whether no process, this one included, still runs the inspection.
-  private boolean isAbandoned(String inspection) throws StorageFailure {
-    try (var held = locks.takeIfFree(inspection, INSPECTION).orElse(null)) {
+  private boolean isAbandoned(String inspection) throws StorageSystemException {
+    try (var held = locks.tryAcquire(inspection, INSPECTION).orElse(null)) {
       if (held != null) {
-        locks.forget(inspection);
+        locks.delete(inspection);
       }
       return held != null;
     }
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
     var plan = unfinished.plan();
-    plan.checkMadeBy(name);
+    plan.checkBelongsTo(name);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
-      var entry = journal.toResume(plan.id());
+      var entry = journal.loadForResume(plan.id());
       if (entry.isPresent()) {
-        return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::finish);
+        return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecutor::resume);
       }
       if (plan.change() instanceof Change.Purge(var clone)) {
         return removeLeftClone(clone, progress);
       }
-      return Outcome.ended(plan.id());
+      return PlanOutcome.alreadyFinished(plan.id());
     }
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
     var plan = unfinished.plan();
-    plan.checkMadeBy(name);
+    plan.checkBelongsTo(name);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
-      var entry = journal.toResume(plan.id());
+      var entry = journal.loadForResume(plan.id());
       if (entry.isEmpty()) {
         throw new Refused(
             "plan %s has nothing to roll back; finish it instead".formatted(plan.id()));
       }
-      return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::undo);
+      return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecutor::undo);
     }
   }
 
-  private Outcome removeLeftClone(String clone, ProgressMonitor progress) throws StorageFailure {
+  private PlanOutcome removeLeftClone(String clone, ProgressMonitor progress) throws StorageSystemException {
     var state = reader.readOutline();
     for (var draft : leftClones(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
@@ -674,41 +674,41 @@ public final class LvmSystem implements StorageSystem {
     throw PlanContext.noVolume(clone);
   }
 
-  private Outcome execute(Change change, ProgressMonitor progress) throws StorageFailure {
+  private PlanOutcome execute(Change change, ProgressMonitor progress) throws StorageSystemException {
     var state = reader.readOutline();
     return run(draft(change, newId(), state), state, progress);
   }
 
-  private Outcome run(Draft<Step> draft, HostState state, ProgressMonitor progress) throws StorageFailure {
+  private PlanOutcome run(ExecutablePlan<Step> draft, HostState state, ProgressMonitor progress) throws StorageSystemException {
     return runJournaled(
-        PlanEntry.begin(draft, clock.instant()), state, progress, PlanExecution::run);
+        PlanJournalEntry.begin(draft, clock.instant()), state, progress, PlanExecutor::run);
   }
 
   // --- inspections
 
   @Override
-  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     commands.checkNotStuck();
     var id = newId();
     // The lock tells others that the clone is not a leftover.
-    try (var _ = locks.take(id.text(), INSPECTION)) {
+    try (var _ = locks.acquire(id.text(), INSPECTION)) {
       try {
         return inspect(id, request, progress);
       } finally {
-        locks.forget(id.text());
+        locks.delete(id.text());
       }
     }
   }
 
-  private Inspection inspect(PlanId id, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+  private InspectionReport inspect(PlanId id, InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     reader.forgetSettings();
     var context = context(request.snapshot(), id);
     var snapshot = context.volume(request.snapshot());
     Guards.visible(snapshot);
     Guards.isNotAPool(snapshot);
     Guards.snapshotIsValid(snapshot);
-    IncompleteCopies.check(snapshot.fullName(), snapshot.tags());
+    IncompleteCopyValidator.check(snapshot.fullName(), snapshot.tags());
     if (snapshot.isThin()) {
       var clone = makeClone(context, snapshot, progress);
       try {
@@ -718,34 +718,34 @@ public final class LvmSystem implements StorageSystem {
       }
     }
     if (!snapshot.isClassicSnapshot()) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "%s is not a snapshot; create a snapshot and inspect that".formatted(snapshot.fullName()));
     }
     return inspectDevice(context, snapshot, request, progress);
   }
 
-  private PlanContext context(String volume, PlanId id) throws StorageFailure {
+  private PlanContext context(String volume, PlanId id) throws StorageSystemException {
     return planner.context(reader.readOutline(), PlanInputs.NONE, volume, id);
   }
 
   private String makeClone(PlanContext seen, VolumeRow snapshot, ProgressMonitor progress)
-      throws StorageFailure {
-    try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
+      throws StorageSystemException {
+    try (var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       var context = context(snapshot.uuid(), seen.id());
       var draft = InspectionPlans.cloneOf(name, context, context.volume(snapshot.uuid()));
       return run(draft, context.host(), progress).volumes().getFirst();
     }
   }
 
-  private void removeClone(PlanContext seen, String clone) throws StorageFailure {
+  private void removeClone(PlanContext seen, String clone) throws StorageSystemException {
     var waiting = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
     try (var _ = DeferredInterrupt.begin();
-        var _ = locks.take(seen.groupUuid(), seen.groupName())) {
+        var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {
           execute(new Change.Purge(clone), ProgressMonitor.none());
           return;
-        } catch (StorageFailure.Busy looked) {
+        } catch (StorageSystemException.Busy looked) {
           if (!waiting.awaitNextAttempt()) {
             throw looked;
           }
@@ -755,15 +755,15 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// Inspects the writable clone of a thin snapshot, or a classic snapshot itself, read-only.
-  private Inspection inspectDevice(
+  private InspectionReport inspectDevice(
       PlanContext context, VolumeRow snapshot, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     boolean isClone = snapshot.isThin();
     var device =
         context.device(isClone ? InspectionPlans.cloneName(context.id()) : snapshot.name());
     var inspection = inspection(context.id().text());
     DeviceInspection.KeyFile key = () -> EncryptionPlans.keyFileOf(context, snapshot);
-    var sectorBytes = OwnTags.sectorSizeIn(snapshot.tags());
+    var sectorBytes = VolumeTags.sectorSizeIn(snapshot.tags());
     if (!isClone || sectorBytes.isEmpty()) {
       return inspection.inspect(device, key, isClone, request, progress);
     }

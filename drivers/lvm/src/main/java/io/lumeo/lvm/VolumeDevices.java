@@ -3,7 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.report.DeviceMapperUuid;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +19,8 @@ public final class VolumeDevices {
   /// Lists the active volumes and thin pools.
   ///
   /// @return uuids by device number, such as `253:7`
-  /// @throws StorageFailure if the host or its device mapper does not respond
-  public static Map<String, String> read(CommandRunner commands) throws StorageFailure {
+  /// @throws StorageSystemException if the host or its device mapper does not respond
+  public static Map<String, String> read(CommandRunner commands) throws StorageSystemException {
     var devices = new HashMap<String, String>();
     DeviceMapperUuid.list(new HostCommands(commands), COMMAND)
         .forEach((number, uuid) -> {

@@ -16,8 +16,8 @@ import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
@@ -38,7 +38,7 @@ class CheckupTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void whatOnlyLvmSaysIsThere(String recording) throws StorageFailure {
+  void whatOnlyLvmSaysIsThere(String recording) throws StorageSystemException {
     var recorded = Transcript.ofLvmHost(recording);
     var checkup =
         checkup(
@@ -47,7 +47,7 @@ class CheckupTest {
     var state = checkup.state();
     var host =
         CheckedHost.of(
-            new Advisor(InventoryMapping.of("host", state), _ -> null, List.of()), state);
+            new RemedyAdvisor(InventoryMapping.of("host", state), _ -> null, List.of()), state);
     var inventory = host.inventory();
     assertThat(state.settings().snapshots().on()).isFalse();
     var main = host.group(inventory.pool("main").orElseThrow());
@@ -79,7 +79,7 @@ class CheckupTest {
   }
 
   @Test
-  void backupsAreKnownByTheirSequence() throws StorageFailure {
+  void backupsAreKnownByTheirSequence() throws StorageSystemException {
     var recorded = Transcript.ofLvmHost("debian12.transcript");
     var checkup =
         checkup(
@@ -95,7 +95,7 @@ class CheckupTest {
 
   /// The doctor's tests cover the message of each check.
   @Test
-  void everyWarningAndFaultIsASymptom() throws StorageFailure {
+  void everyWarningAndFaultIsASymptom() throws StorageSystemException {
     var recorded = Transcript.ofLvmHost("debian12.transcript");
     var seen =
         checkup(
@@ -113,7 +113,7 @@ class CheckupTest {
     var inventory = InventoryMapping.of("host", seen.state());
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
-        new Advisor(
+        new RemedyAdvisor(
             inventory,
             change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
             List.of());
@@ -139,7 +139,7 @@ class CheckupTest {
     };
   }
 
-  private static Checkup checkup(CommandRunner commands) throws StorageFailure {
+  private static Checkup checkup(CommandRunner commands) throws StorageSystemException {
     var nowhere = Path.of("/nowhere");
     return new LvmSystem(
             "host",

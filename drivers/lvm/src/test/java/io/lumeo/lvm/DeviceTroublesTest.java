@@ -7,10 +7,10 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class DeviceTroublesTest {
   }
 
   @Test
-  void faultsAreFoundAtAnyDepth() throws StorageFailure {
+  void faultsAreFoundAtAnyDepth() throws StorageSystemException {
     answers.put(
         "lsblk",
         """
@@ -87,14 +87,14 @@ class DeviceTroublesTest {
   }
 
   @Test
-  void aStackThatCannotBeReadIsSaidToBeUnknown() throws StorageFailure {
+  void aStackThatCannotBeReadIsSaidToBeUnknown() throws StorageSystemException {
     answers.put("lsblk", "no JSON");
     assertThat(system.checkup().warnings())
         .anyMatch(warning -> warning.subject().startsWith("cannot inspect the devices below"));
   }
 
   @Test
-  void aGroupWithADuplicateIsNotChangedAndOthersAre() throws StorageFailure {
+  void aGroupWithADuplicateIsNotChangedAndOthersAre() throws StorageSystemException {
     var uuid =
         system.inventory().devices().stream()
             .filter(device -> device.path().equals("/dev/ubda"))
@@ -102,40 +102,40 @@ class DeviceTroublesTest {
             .orElseThrow()
             .uuid();
     warnings = "WARNING: Not using device /dev/copy for PV %s.".formatted(uuid);
-    assertThatThrownBy(() -> plan("main", Maintenance.METADATA))
+    assertThatThrownBy(() -> plan("main", MaintenanceTask.METADATA))
         .hasMessageStartingWith("/dev/ubda and /dev/copy are the same");
-    assertThat(plan("wide", Maintenance.METADATA)).isEqualTo("vgck --updatemetadata wide");
+    assertThat(plan("wide", MaintenanceTask.METADATA)).isEqualTo("vgck --updatemetadata wide");
   }
 
   @Test
   void aDeviceThatWasTakenOutIsNotWiped() {
     warnings = "WARNING: outdated PV /dev/old seqno 2 has been removed in current VG main seqno 3.";
-    assertThatThrownBy(() -> plan("main", Maintenance.METADATA)).hasMessageContaining("may wipe");
+    assertThatThrownBy(() -> plan("main", MaintenanceTask.METADATA)).hasMessageContaining("may wipe");
   }
 
   @Test
-  void aDeviceThatHasShrunkIsNeitherResizedNorGivenOut() throws StorageFailure {
+  void aDeviceThatHasShrunkIsNeitherResizedNorGivenOut() throws StorageSystemException {
     deviceBytes = "2000000000";
-    assertThat(plan("main", Maintenance.RESIZE)).isEqualTo("pvresize /dev/ubda");
+    assertThat(plan("main", MaintenanceTask.RESIZE)).isEqualTo("pvresize /dev/ubda");
     deviceBytes = "500000000";
-    assertThat(plan("main", Maintenance.RESIZE)).isEmpty();
+    assertThat(plan("main", MaintenanceTask.RESIZE)).isEmpty();
     var extension = new Change.ExtendPoolData(uuid("pool"), 300L << 20);
     assertThatThrownBy(() -> system.preview(extension)).hasMessageContaining("has shrunk");
   }
 
   @Test
-  void maintenanceIsPlannedWhereItApplies() throws StorageFailure {
-    assertThat(plan("main", Maintenance.BACKUP)).isEqualTo("vgcfgbackup main");
-    assertThat(plan("main/files-night", Maintenance.AUTOACTIVATE))
+  void maintenanceIsPlannedWhereItApplies() throws StorageSystemException {
+    assertThat(plan("main", MaintenanceTask.BACKUP)).isEqualTo("vgcfgbackup main");
+    assertThat(plan("main/files-night", MaintenanceTask.AUTOACTIVATE))
         .isEqualTo("lvchange -kn main/files-night");
-    assertThat(plan("main/files", Maintenance.AUTOACTIVATE)).isEmpty();
-    assertThatThrownBy(() -> plan("main/files", Maintenance.MONITOR))
+    assertThat(plan("main/files", MaintenanceTask.AUTOACTIVATE)).isEmpty();
+    assertThatThrownBy(() -> plan("main/files", MaintenanceTask.MONITOR))
         .hasMessageContaining("cannot monitor");
-    assertThatThrownBy(() -> plan("main/over-snap", Maintenance.MONITOR))
+    assertThatThrownBy(() -> plan("main/over-snap", MaintenanceTask.MONITOR))
         .hasMessageContaining("overflowed");
   }
 
-  private String uuid(String name) throws StorageFailure {
+  private String uuid(String name) throws StorageSystemException {
     var inventory = system.inventory();
     return inventory
         .pool(name)
@@ -145,7 +145,7 @@ class DeviceTroublesTest {
   }
 
   /// The last command of the plan without LVM's settings; empty when there is nothing to do.
-  private String plan(String name, Maintenance task) throws StorageFailure {
+  private String plan(String name, MaintenanceTask task) throws StorageSystemException {
     var plan = system.preview(new Change.Maintain(uuid(name), task));
     if (plan.isEmpty()) {
       return "";

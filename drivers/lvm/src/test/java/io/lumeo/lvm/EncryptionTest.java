@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.SimulatedHost.Lv;
 import io.lumeo.lvm.inventory.CryptMapping;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -47,7 +47,7 @@ class EncryptionTest {
             new Random(42));
   }
 
-  private Result apply(Change change) throws StorageFailure {
+  private Result apply(Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none()).result();
   }
 
@@ -60,7 +60,7 @@ class EncryptionTest {
   }
 
   @Test
-  void whatAPlanHasMadeItEncryptsAndUnlocks() throws StorageFailure {
+  void whatAPlanHasMadeItEncryptsAndUnlocks() throws StorageSystemException {
     var pool = host.pool("pool", 200);
     assertThat(apply(new Change.CreateVolume(pool.uuid, "my-own", 100 * MIB, none(), KEY)))
         .isEqualTo(Result.DONE);
@@ -71,13 +71,13 @@ class EncryptionTest {
             "cryptsetup open --type luks --allow-discards --key-file %s /dev/vg/my-own vg-my--own-crypt"
                 .formatted(KEY));
     var made = system.inventory().volume("vg/my-own").orElseThrow();
-    assertThat(OwnTags.keyFileIn(made.tags())).contains(KEY);
+    assertThat(VolumeTags.keyFileIn(made.tags())).contains(KEY);
     assertThat(made.fileSystem().unlockedDevice()).isEqualTo("/dev/mapper/vg-my--own-crypt");
     assertThat(made.fileSystem().isLocked()).isFalse();
   }
 
   @Test
-  void aThickVolumeTellsNobodyWhichOfItsBlocksAreFree() throws StorageFailure {
+  void aThickVolumeTellsNobodyWhichOfItsBlocksAreFree() throws StorageSystemException {
     apply(new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY));
     assertThat(ran().getLast()).startsWith("cryptsetup open --type luks --key-file");
   }
@@ -88,18 +88,18 @@ class EncryptionTest {
     var change = new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY);
     host.newVolumesHold = "ext4";
     assertThatThrownBy(() -> apply(change))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("precondition no longer holds: a is blank");
     assertThat(ran()).isEmpty();
     assertThat(host.volumes).isEmpty();
   }
 
   private Lv secret(String type) {
-    return host.thick("secret", 50).encrypted(type, "/secret").tagged(OwnTags.keyFile(KEY));
+    return host.thick("secret", 50).encrypted(type, "/secret").tagged(VolumeTags.keyFile(KEY));
   }
 
   @Test
-  void whatShowsItUnlockedGrowsBetweenVolumeAndFileSystem() throws StorageFailure {
+  void whatShowsItUnlockedGrowsBetweenVolumeAndFileSystem() throws StorageSystemException {
     var ext = secret("ext4");
     assertThat(apply(extend(ext, 400))).isEqualTo(Result.DONE);
     assertThat(ran())
@@ -111,11 +111,11 @@ class EncryptionTest {
   }
 
   private static Change extend(Lv lv, long mib) {
-    return new Change.ExtendVolume(lv.uuid, mib * MIB, WithFileSystem.GROW);
+    return new Change.ExtendVolume(lv.uuid, mib * MIB, FileSystemResize.GROW);
   }
 
   @Test
-  void eachHalfOfAGrowthIsFinishedByItself() throws StorageFailure {
+  void eachHalfOfAGrowthIsFinishedByItself() throws StorageSystemException {
     var xfs = secret("xfs");
     xfs.extents = 60;
     assertThat(apply(new Change.GrowFileSystem(xfs.uuid))).isEqualTo(Result.DONE);
@@ -128,7 +128,7 @@ class EncryptionTest {
   }
 
   @Test
-  void itIsSeenHowFullItIsAndWhetherItIsLocked() throws StorageFailure {
+  void itIsSeenHowFullItIsAndWhetherItIsLocked() throws StorageSystemException {
     var secret = secret("ext4");
     host.thick("other", 50).with("crypto_LUKS", "");
     var volume = system.inventory().volume("vg/secret").orElseThrow();
@@ -140,11 +140,11 @@ class EncryptionTest {
     assertThat(system.checkup().state().contents().get(secret.uuid).sizeBytes())
         .as("with the header, as no growth was cut")
         .isEqualTo(200 * MIB);
-    assertThat(volume.can(Capability.TRIM)).isFalse();
+    assertThat(volume.supports(StorageCapability.TRIM)).isFalse();
   }
 
   @Test
-  void whoSaysWhereTheKeyIsSaysItOnce() throws StorageFailure {
+  void whoSaysWhereTheKeyIsSaysItOnce() throws StorageSystemException {
     var lv = host.thick("secret", 50).with("crypto_LUKS", "");
     lv.inside = "ext4";
     assertThat(apply(new Change.Unlock(lv.uuid, KEY))).isEqualTo(Result.DONE);
@@ -153,25 +153,25 @@ class EncryptionTest {
     assertThat(apply(new Change.Lock(lv.uuid))).isEqualTo(Result.UNCHANGED);
     assertThat(apply(new Change.Unlock(lv.uuid, null))).isEqualTo(Result.DONE);
     assertThat(apply(new Change.Unlock(lv.uuid, NEW_KEY))).isEqualTo(Result.DONE);
-    assertThat(lv.tags).containsExactly(OwnTags.keyFile(NEW_KEY));
+    assertThat(lv.tags).containsExactly(VolumeTags.keyFile(NEW_KEY));
     assertThat(host.programs).filteredOn("cryptsetup"::equals).isNotEmpty();
   }
 
   @Test
-  void snapshotsAndClonesKnowTheKeyOfTheirOrigin() throws StorageFailure {
+  void snapshotsAndClonesKnowTheKeyOfTheirOrigin() throws StorageSystemException {
     host.pool("pool", 200);
     var home =
-        host.thin("home", "pool", 50).encrypted("ext4", "/home").tagged(OwnTags.keyFile(KEY));
+        host.thin("home", "pool", 50).encrypted("ext4", "/home").tagged(VolumeTags.keyFile(KEY));
     apply(new Change.CreateSnapshot(home.uuid, "night", null, false, true, none()));
     apply(new Change.CreateClone(host.named("night").uuid, "copy", true, none()));
-    assertThat(host.named("night").tags).contains(OwnTags.keyFile(KEY));
-    assertThat(host.named("copy").tags).contains(OwnTags.keyFile(KEY));
+    assertThat(host.named("night").tags).contains(VolumeTags.keyFile(KEY));
+    assertThat(host.named("copy").tags).contains(VolumeTags.keyFile(KEY));
   }
 
   @Test
-  void aSnapshotIsLookedIntoWithItsKeyAndNothingStaysUnlocked() throws StorageFailure {
+  void aSnapshotIsLookedIntoWithItsKeyAndNothingStaysUnlocked() throws StorageSystemException {
     var snapshot = snapshot();
-    host.named("home").tagged(OwnTags.keyFile(KEY));
+    host.named("home").tagged(VolumeTags.keyFile(KEY));
     assertThat(system.inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran())
         .hasSize(2)
@@ -184,7 +184,7 @@ class EncryptionTest {
   void ofASnapshotWhoseKeyNobodyKnowsNothingIsSaid() {
     var snapshot = snapshot();
     assertThatThrownBy(() -> system.inspect(request(snapshot), ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Unsupported.class)
+        .isInstanceOf(StorageSystemException.Unsupported.class)
         .hasMessageContaining("cannot inspect vg/night: it is encrypted")
         .hasMessageContaining("unlock-volume vg/home FILE");
     assertThat(host.volumes).as("the clone is gone").hasSize(3);
@@ -192,10 +192,10 @@ class EncryptionTest {
 
   /// The origin, which has the key tag, is on another host.
   @Test
-  void whereTheKeyOfACopyIsWasSaidOfAnother() throws StorageFailure {
-    var night = snapshot().tagged(OwnTags.copy("n"), OwnTags.origin("far"));
+  void whereTheKeyOfACopyIsWasSaidOfAnother() throws StorageSystemException {
+    var night = snapshot().tagged(VolumeTags.copy("n"), VolumeTags.origin("far"));
     host.thin("before", "pool", 50)
-        .tagged(OwnTags.copy("b"), OwnTags.origin("far"), OwnTags.keyFile(KEY));
+        .tagged(VolumeTags.copy("b"), VolumeTags.origin("far"), VolumeTags.keyFile(KEY));
     assertThat(system.inspect(request(night), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran()).anyMatch(line -> line.contains("--key-file " + KEY));
   }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.inventory.InventoryMapping;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.rig.KernelRig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -120,7 +120,7 @@ public final class ExampleHost {
     assertThat(main.data().sizeBytes()).isEqualTo(896 * MIB);
     assertThat(main.sequence()).isGreaterThan(10);
     assertThat(main.metadata().ratio()).isLessThan(0.05);
-    assertThat(main.can(Capability.ADD_DEVICES)).isTrue();
+    assertThat(main.supports(StorageCapability.ADD_DEVICES)).isTrue();
 
     var pool = inventory.pool("pool").orElseThrow();
     assertThat(pool.traits().term()).isEqualTo("thin pool");
@@ -131,7 +131,7 @@ public final class ExampleHost {
     assertThat(pool.metadata().sizeBytes()).isEqualTo(4 * MIB);
     assertThat(pool.metadata().usedBytes()).isBetween(100_000L, MIB);
     assertThat(pool.health().isOk()).isTrue();
-    assertThat(pool.selfExtension()).as("LVM's default is off").isNull();
+    assertThat(pool.autoExtend()).as("LVM's default is off").isNull();
   }
 
   private static void checkThick(Inventory inventory, HostState state) {
@@ -143,13 +143,13 @@ public final class ExampleHost {
     assertThat(data.open()).isTrue();
     assertThat(data.createdAt()).isNotNull();
     assertThat(data.fileSystem())
-        .returns("ext4", FileSystem::type)
-        .returns("/mnt/data", FileSystem::mountPoint);
-    assertThat(data.can(Capability.EXTEND_ONLINE)).as("it has a classic snapshot").isFalse();
-    assertThat(data.can(Capability.TRASH)).isTrue();
+        .returns("ext4", FileSystemInfo::type)
+        .returns("/mnt/data", FileSystemInfo::mountPoint);
+    assertThat(data.supports(StorageCapability.EXTEND_ONLINE)).as("it has a classic snapshot").isFalse();
+    assertThat(data.supports(StorageCapability.TRASH)).isTrue();
 
     var grown = inventory.volume("main/grown").orElseThrow();
-    assertThat(grown.can(Capability.EXTEND_ONLINE)).isTrue();
+    assertThat(grown.supports(StorageCapability.EXTEND_ONLINE)).isTrue();
     assertThat(state.content(grown.uuid()).orElseThrow().sizeBytes()).isEqualTo(20 * MIB);
     assertThat(grown.sizeBytes()).as("larger than its file system").isEqualTo(28 * MIB);
     assertThat(state.report().volume(grown.uuid()).orElseThrow().segments())
@@ -173,18 +173,18 @@ public final class ExampleHost {
     assertThat(files.data().usedBytes()).isBetween(20 * MIB, 120 * MIB);
     assertThat(files.fileSystem().type()).isEqualTo("xfs");
     assertThat(files.fileSystem().usage().usedBytes()).isGreaterThan(20 * MIB);
-    assertThat(files.can(Capability.TRIM)).isTrue();
+    assertThat(files.supports(StorageCapability.TRIM)).isTrue();
 
     var night = inventory.volume("main/files-night").orElseThrow();
     assertThat(night.kind()).isEqualTo(Volume.Kind.THIN_SNAPSHOT);
     assertThat(night.origin()).isEqualTo(files.uuid());
     assertThat(night.active()).isFalse();
-    assertThat(night.can(Capability.ROLL_BACK)).isTrue();
+    assertThat(night.supports(StorageCapability.ROLL_BACK)).isTrue();
 
     var clone = inventory.volume("main/files-clone").orElseThrow();
     assertThat(clone.kind()).as("its tag tells").isEqualTo(Volume.Kind.THIN);
     assertThat(clone.origin()).isEqualTo(files.uuid());
-    assertThat(clone.can(Capability.TRIM)).as("it is not mounted").isFalse();
+    assertThat(clone.supports(StorageCapability.TRIM)).as("it is not mounted").isFalse();
     assertThat(inventory.snapshotsOf(files.uuid())).containsExactly(night);
   }
 
@@ -194,22 +194,22 @@ public final class ExampleHost {
     assertThat(good.sizeBytes()).as("its origin's").isEqualTo(48 * MIB);
     assertThat(good.data().sizeBytes()).as("its store's").isEqualTo(12 * MIB);
     assertThat(good.data().usedBytes()).isBetween(10_000L, 12 * MIB);
-    assertThat(good.can(Capability.ROLL_BACK)).isTrue();
+    assertThat(good.supports(StorageCapability.ROLL_BACK)).isTrue();
 
     var dead = inventory.volume("main/over-snap").orElseThrow();
     assertThat(dead.origin()).isEqualTo(inventory.volume("main/over").orElseThrow().uuid());
-    assertThat(dead.health().state()).isEqualTo(Health.State.INVALID);
+    assertThat(dead.health().state()).isEqualTo(HealthStatus.State.INVALID);
     assertThat(dead.health().message()).contains("main/over-snap").contains("lvremove(8)");
-    assertThat(dead.can(Capability.ROLL_BACK)).isFalse();
+    assertThat(dead.supports(StorageCapability.ROLL_BACK)).isFalse();
     assertThat(dead.data().ratio()).isEqualTo(1);
   }
 
   private static void checkMissingDevice(Inventory inventory) {
     var half = inventory.pool("half").orElseThrow();
-    assertThat(half.health().state()).isEqualTo(Health.State.DEGRADED);
+    assertThat(half.health().state()).isEqualTo(HealthStatus.State.DEGRADED);
     assertThat(half.capabilities()).as("read-only until the device is back").isEmpty();
     assertThat(inventory.volume("half/across").orElseThrow().health().state())
-        .isEqualTo(Health.State.FAILED);
+        .isEqualTo(HealthStatus.State.FAILED);
     assertThat(inventory.devices()).filteredOn(Inventory.Device::missing).hasSize(1);
     assertThat(inventory.warnings()).anyMatch(line -> line.contains("missing PV"));
     assertThat(inventory.devices())
@@ -229,7 +229,7 @@ public final class ExampleHost {
     assertThat(samples)
         .filteredOn(s -> s.uuid().equals(dead.uuid()))
         .extracting(s -> s.health().state())
-        .containsExactly(Health.State.INVALID);
+        .containsExactly(HealthStatus.State.INVALID);
     assertThat(samples).as("thick volumes are as full as ever").hasSize(5);
   }
 }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -57,7 +57,7 @@ class HostsInTheFieldTest {
     "open, lumeo.origin=Volume-0000-0000-0000-0000-0000-000002, THIN"
   })
   void whatHasAnOriginIsASnapshotByItsUse(String state, String tag, Volume.Kind kind)
-      throws StorageFailure {
+      throws StorageSystemException {
     var base = host.thin("base", "pool", 10);
     base.readOnly = true;
     var disk = host.thin("disk", "pool", 10).of("base").tagged(tag);
@@ -70,7 +70,7 @@ class HostsInTheFieldTest {
   }
 
   @Test
-  void whatHoldsAnotherVolumesFileSystemIsSkippedAtBoot() throws StorageFailure {
+  void whatHoldsAnotherVolumesFileSystemIsSkippedAtBoot() throws StorageSystemException {
     var home = host.thin("home", "pool", 10);
     var old = host.thin("kept", "pool", 10).of("home");
     old.skip = false;
@@ -89,18 +89,18 @@ class HostsInTheFieldTest {
   @ParameterizedTest
   @CsvSource({"7, 0, false", "0, 5, false", "0, 0, true"})
   void aPoolOfAnotherProgramGrowsAndTakesNoVolumes(int transaction, int used, boolean open)
-      throws StorageFailure {
+      throws StorageSystemException {
     runWithoutLvmsTransactions("vg-pool", transaction, used);
     pool.open = open;
 
     apply(new Change.ExtendPoolData(pool.uuid, 120 * EXTENT));
 
-    assertThat(pool().can(Capability.THIN_SNAPSHOT)).isFalse();
+    assertThat(pool().supports(StorageCapability.THIN_SNAPSHOT)).isFalse();
     assertRefused(new Change.CreateVolume(pool.uuid, "v", EXTENT, NONE), "containerd");
   }
 
   @Test
-  void aNewPoolAndOneFromABackupAreNotOfAnotherProgram() throws StorageFailure {
+  void aNewPoolAndOneFromABackupAreNotOfAnotherProgram() throws StorageSystemException {
     runWithoutLvmsTransactions("vg-pool", 0, 0);
     apply(new Change.CreateVolume(pool.uuid, "v", EXTENT, NONE));
 
@@ -116,14 +116,14 @@ class HostsInTheFieldTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"cache", "writecache"})
-  void aCachedVolumeIsWhatLiesBehindItsCache(String type) throws StorageFailure {
+  void aCachedVolumeIsWhatLiesBehindItsCache(String type) throws StorageSystemException {
     var data = cached(host.add("data", "raid1", 10), type, "cache,pool");
 
     assertThat(volume("data"))
         .returns(Volume.Kind.THICK, Volume::kind)
         .returns(null, Volume::origin)
-        .returns(new Layout(1, 2), Volume::layout);
-    var growth = new Change.ExtendVolume(data.uuid, 15 * EXTENT, Change.WithFileSystem.LEAVE);
+        .returns(new RaidLayout(1, 2), Volume::layout);
+    var growth = new Change.ExtendVolume(data.uuid, 15 * EXTENT, Change.FileSystemResize.LEAVE);
     assertThat(system.plan(growth).expected()).contains("vg: 10 extents (40 MiB) taken");
     apply(new Change.CreateSnapshot(data.uuid, "s", STORE, true, true, NONE));
   }
@@ -135,8 +135,8 @@ class HostsInTheFieldTest {
     "partial, partial, '', FAILED",
     "failed, '', '', FAILED"
   })
-  void aCachedVolumeIsAsWellAsItsParts(String whole, String cache, String raid, Health.State state)
-      throws StorageFailure {
+  void aCachedVolumeIsAsWellAsItsParts(String whole, String cache, String raid, HealthStatus.State state)
+      throws StorageSystemException {
     cached(host.add("data", "raid1", 10), "cache", "cache,pool").health = whole;
     host.named("fast").health = cache;
     host.named("data_corig").health = raid;
@@ -145,15 +145,15 @@ class HostsInTheFieldTest {
   }
 
   @Test
-  void aPoolWithCachedDataGrows() throws StorageFailure {
+  void aPoolWithCachedDataGrows() throws StorageSystemException {
     cached(host.add("pool_tdata", "raid1", 100), "cache", "cache,pool").hidden = true;
 
-    assertThat(pool().layout()).isEqualTo(new Layout(1, 2));
+    assertThat(pool().layout()).isEqualTo(new RaidLayout(1, 2));
     apply(new Change.ExtendPoolData(pool.uuid, 120 * EXTENT));
   }
 
   @Test
-  void aCacheVolumeNeedsANewerLvmForSnapshots() throws StorageFailure {
+  void aCacheVolumeNeedsANewerLvmForSnapshots() throws StorageSystemException {
     var data = cached(host.thick("data", 10), "cache", "cache,cachevol");
     var snapshot = new Change.CreateSnapshot(data.uuid, "s", STORE, true, true, NONE);
     assertRefused(snapshot, "LVM 2.03.16 fails");
@@ -163,18 +163,18 @@ class HostsInTheFieldTest {
   }
 
   @Test
-  void aCachedThinVolumeDrawsFromItsPoolAndHasNoSnapshots() throws StorageFailure {
+  void aCachedThinVolumeDrawsFromItsPoolAndHasNoSnapshots() throws StorageSystemException {
     var data = cached(host.thin("data", "pool", 10), "cache", "cache,pool");
 
     assertThat(volume("data"))
         .returns(Volume.Kind.THIN, Volume::kind)
         .returns(pool.uuid, Volume::pool);
-    assertThat(volume("data").capabilities()).containsExactly(Capability.EXTEND_ONLINE);
+    assertThat(volume("data").capabilities()).containsExactly(StorageCapability.EXTEND_ONLINE);
     assertRefused(new Change.CreateClone(data.uuid, "c", true, NONE), "cache its pool instead");
   }
 
   @Test
-  void aVdoVolumeIsFoundByItsGroup() throws StorageFailure {
+  void aVdoVolumeIsFoundByItsGroup() throws StorageSystemException {
     host.add("vpool", "vdo,pool", 10);
     host.add("data", "vdo,sparse", 10).pool = "vpool";
 
@@ -182,7 +182,7 @@ class HostsInTheFieldTest {
   }
 
   @Test
-  void aPoolsOptionsAreShownAndSet() throws StorageFailure {
+  void aPoolsOptionsAreShownAndSet() throws StorageSystemException {
     assertThat(pool().options()).isEqualTo(new Pool.Options("passdown", true, false));
     var change = new Change.SetErrorIfNoSpace(pool.uuid, true);
     assertThat(system.plan(change).steps().getLast().undo())
@@ -204,22 +204,22 @@ class HostsInTheFieldTest {
     return front;
   }
 
-  private Volume volume(String name) throws StorageFailure {
+  private Volume volume(String name) throws StorageSystemException {
     return system.inventory().volume("vg/" + name).orElseThrow();
   }
 
-  private Pool pool() throws StorageFailure {
+  private Pool pool() throws StorageSystemException {
     return system.inventory().pool(pool.uuid).orElseThrow();
   }
 
-  private void apply(Change change) throws StorageFailure {
+  private void apply(Change change) throws StorageSystemException {
     assertThat(system.apply(system.plan(change), ProgressMonitor.none()).result())
-        .isEqualTo(Outcome.Result.DONE);
+        .isEqualTo(PlanOutcome.Result.DONE);
   }
 
   private void assertRefused(Change change, String why) {
     assertThatThrownBy(() -> system.plan(change))
-        .isInstanceOf(StorageFailure.class)
+        .isInstanceOf(StorageSystemException.class)
         .hasMessageContaining(why);
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
-import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
-import static io.lumeo.storage.content.Inspection.Verdict.PASSED;
+import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.InspectionReport.Verdict.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -13,12 +13,12 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
@@ -65,12 +65,12 @@ class InspectionTest {
   }
 
   @Test
-  void aThinSnapshotIsLookedIntoThroughACloneThatIsGoneAfterwards() throws StorageFailure {
+  void aThinSnapshotIsLookedIntoThroughACloneThatIsGoneAfterwards() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
     var found = system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
-    assertThat(found.findings())
-        .extracting(Finding::check, Finding::passed)
+    assertThat(found.checks())
+        .extracting(CheckOutcome::check, CheckOutcome::passed)
         .containsExactly(
             tuple("check the file system", true),
             tuple("find etc/there", true),
@@ -91,15 +91,15 @@ class InspectionTest {
   }
 
   @Test
-  void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageFailure {
+  void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageSystemException {
     var sums = new TreeMap<String, String>();
     Stream.of("absolute", "device", "loop", "out", "rotten", "up/other")
         .forEach(name -> sums.put("leads/" + name, "ab12"));
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), directory);
-    assertThat(system().inspect(request, ProgressMonitor.none()).findings())
-        .extracting(Finding::detail)
+    assertThat(system().inspect(request, ProgressMonitor.none()).checks())
+        .extracting(CheckOutcome::detail)
         .containsExactly(
             "ab12",
             "not a regular file",
@@ -122,7 +122,7 @@ class InspectionTest {
     "etc/there, 5, only 0 of its 5 bytes could be copied"
   })
   void onlyAWholeRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     inside.answer("stat -c %s", new CommandResult(0, size + "\n", "", Duration.ZERO, false));
     inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));
     var target = Files.createFile(directory.resolve("download"));
@@ -130,16 +130,16 @@ class InspectionTest {
         new InspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
     var found = system().inspect(request, ProgressMonitor.none());
-    assertThat(found.findings()).extracting(Finding::detail).containsExactly(problem);
+    assertThat(found.checks()).extracting(CheckOutcome::detail).containsExactly(problem);
     assertThat(found.copied()).isEmpty();
     nothingIsLeft();
   }
 
   @Test
-  void eachPartitionIsCheckedAndAFileThatIsInSeveralMustNameOne() throws StorageFailure {
+  void eachPartitionIsCheckedAndAFileThatIsInSeveralMustNameOne() throws StorageSystemException {
     var found = inspectDisk("vfat", "ext4", "xfs", "swap");
-    assertThat(found.findings())
-        .extracting(Finding::check, Finding::verdict)
+    assertThat(found.checks())
+        .extracting(CheckOutcome::check, CheckOutcome::verdict)
         .containsExactly(
             tuple("partition 1: check the file system", NOT_VERIFIABLE),
             tuple("partition 2: check the file system", PASSED),
@@ -148,24 +148,24 @@ class InspectionTest {
             tuple("find /missing", FAILED),
             tuple("copy /etc/there", FAILED),
             tuple("copy 2:/etc/other", PASSED));
-    assertThat(found.with(FAILED).getLast().detail()).endsWith("2:/etc/there or 3:/etc/there");
+    assertThat(found.checksWith(FAILED).getLast().detail()).endsWith("2:/etc/there or 3:/etc/there");
     nothingIsLeft();
   }
 
   @Test
-  void aFileIsNotMissedWhileItMayBeWhereNobodyCanLook() throws StorageFailure {
+  void aFileIsNotMissedWhileItMayBeWhereNobodyCanLook() throws StorageSystemException {
     var found = inspectDisk("vfat", "ext4", "LVM2_member");
     assertThat(found.verdict()).isEqualTo(PASSED);
-    assertThat(found.findings())
+    assertThat(found.checks())
         .contains(
-            new Finding(
+            new CheckOutcome(
                 "find /missing",
                 NOT_VERIFIABLE,
                 "partition 3: it contains LVM2_member, which Lumeo cannot inspect"));
   }
 
   /// Inspects a disk with partitions of these types; the first is the EFI partition.
-  private Inspection inspectDisk(String... types) throws StorageFailure {
+  private InspectionReport inspectDisk(String... types) throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.partitions = List.of(types);
     var files = List.of("/etc/there", "2:/etc/other");
@@ -187,7 +187,7 @@ class InspectionTest {
     "FAILED, ext4, mount -t ext4, 32, mount: Structure needs cleaning"
   })
   void damageIsToldFromWhatTheHostCannotJudge(
-      Verdict verdict, String type, String command, int exit, String output) throws StorageFailure {
+      Verdict verdict, String type, String command, int exit, String output) throws StorageSystemException {
     var request =
         new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
@@ -201,7 +201,7 @@ class InspectionTest {
     "FAILED, 4, Filesystem still has errors"
   })
   void whatTheKernelRefusesIsDamagedUnlessItsCheckerFindsAllOfItSound(
-      Verdict verdict, int exit, String output) throws StorageFailure {
+      Verdict verdict, int exit, String output) throws StorageSystemException {
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, true, List.of(), Map.of(), List.of(), null);
@@ -220,15 +220,15 @@ class InspectionTest {
     return snapshot;
   }
 
-  private void nothingIsLeft() throws StorageFailure {
+  private void nothingIsLeft() throws StorageSystemException {
     assertThat(host.volumes.values()).noneMatch(lv -> lv.name.startsWith("lumeo-verify-"));
-    assertThat(system().unfinished()).isEmpty();
+    assertThat(system().unfinishedPlans()).isEmpty();
 
     assertThat(inside.lines("rmdir ")).isNotEmpty();
   }
 
   @Test
-  void anXfsIsMountedBesideItsTwin() throws StorageFailure {
+  void anXfsIsMountedBesideItsTwin() throws StorageSystemException {
     var found =
         system()
             .inspect(
@@ -247,7 +247,7 @@ class InspectionTest {
   }
 
   @Test
-  void nothingIsWrittenToAClassicSnapshot() throws StorageFailure {
+  void nothingIsWrittenToAClassicSnapshot() throws StorageSystemException {
     host.thick("data", 10).with("xfs", "/data");
     var snapshot = host.classic("snap", "data", 3).with("xfs", "");
     inside.answer(
@@ -261,7 +261,7 @@ class InspectionTest {
                     snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null),
                 ProgressMonitor.none());
     assertThat(found.passed()).isTrue();
-    assertThat(found.findings().getFirst().detail()).contains("the log was not replayed");
+    assertThat(found.checks().getFirst().detail()).contains("the log was not replayed");
     assertThat(inside.lines("sh xfs"))
         .isNotEmpty()
         .allMatch(line -> line.contains("nouuid,norecovery,ro /dev/vg/snap"));
@@ -269,31 +269,31 @@ class InspectionTest {
   }
 
   @Test
-  void damageIsFound() throws StorageFailure {
+  void damageIsFound() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.answer("e2fsck", new CommandResult(4, "", "bad block", Duration.ZERO, false));
     var found = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
-    assertThat(found.findings().getFirst())
+    assertThat(found.checks().getFirst())
         .isEqualTo(
-            new Finding("check the file system", false, "e2fsck exited with status 4: bad block"));
+            new CheckOutcome("check the file system", false, "e2fsck exited with status 4: bad block"));
   }
 
   @Test
-  void whatCannotBeMountedOrIsNotKnownDoesNotPass() throws StorageFailure {
+  void whatCannotBeMountedOrIsNotKnownDoesNotPass() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.answer(
         "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
-    assertThat(system().inspect(request(snapshot.uuid, null), ProgressMonitor.none()).findings())
+    assertThat(system().inspect(request(snapshot.uuid, null), ProgressMonitor.none()).checks())
         .allMatch(finding -> !finding.passed());
     snapshot.content = "btrfs";
     var unknown = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(unknown.passed()).isFalse();
-    assertThat(unknown.with(FAILED)).extracting(Finding::check).containsExactly("find a/../b");
+    assertThat(unknown.checksWith(FAILED)).extracting(CheckOutcome::check).containsExactly("find a/../b");
     nothingIsLeft();
   }
 
   @Test
-  void aCloneThatAKilledInspectionLeftIsReportedAndRemoved() throws StorageFailure {
+  void aCloneThatAKilledInspectionLeftIsReportedAndRemoved() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.dieAt("e2fsck");
     var first = system();
@@ -303,24 +303,24 @@ class InspectionTest {
     var clone =
         host.thin("lumeo-verify-left", "pool", 10)
             .tagged(
-                OwnTags.MANAGED,
-                OwnTags.VERIFY,
-                OwnTags.run(PlanId.at(NOW.minusSeconds(60), new Random(9))));
+                VolumeTags.MANAGED,
+                VolumeTags.VERIFY,
+                VolumeTags.planTag(PlanId.generate(NOW.minusSeconds(60), new Random(9))));
     // The clone stays open until the inspection's leftovers are removed.
     clone.open = true;
     inside.whenItRuns("rmdir", () -> clone.open = false);
     var second = system();
-    var left = second.unfinished();
+    var left = second.unfinishedPlans();
     assertThat(left).hasSize(1);
-    assertThat(second.unfinished(second.inventory())).hasSize(1);
-    assertThat(second.finish(left.getFirst(), ProgressMonitor.none()).volumes()).hasSize(1);
+    assertThat(second.unfinishedPlans(second.inventory())).hasSize(1);
+    assertThat(second.resume(left.getFirst(), ProgressMonitor.none()).volumes()).hasSize(1);
     assertThat(host.find("lumeo-verify-left")).isEmpty();
     nothingIsLeft();
   }
 
   /// An agent probes all volumes of a host, including this one.
   @Test
-  void aCloneThatSomebodyHasOpenForAMomentGoesAllTheSame() throws StorageFailure {
+  void aCloneThatSomebodyHasOpenForAMomentGoesAllTheSame() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.whenItRuns(
         "rmdir",
@@ -342,10 +342,10 @@ class InspectionTest {
   }
 
   @Test
-  void theCloneOfAnInspectionThatAnotherProcessIsAtIsNotLeftBehind() throws StorageFailure {
+  void theCloneOfAnInspectionThatAnotherProcessIsAtIsNotLeftBehind() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     var left = new ArrayList<UnfinishedPlan>();
-    inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinished()));
+    inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinishedPlans()));
     system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(inside.lines("e2fsck")).isNotEmpty();
     assertThat(left).isEmpty();
@@ -357,13 +357,13 @@ class InspectionTest {
   void whatIsNoSnapshotIsNotLookedInto() {
     var data = host.thick("data", 10).with("ext4", "/data");
     assertThatThrownBy(() -> system().inspect(request(data.uuid, null), ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Unsupported.class);
+        .isInstanceOf(StorageSystemException.Unsupported.class);
     assertThatThrownBy(() -> system().inspect(request("nothing", null), ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
     var overflowed = host.classic("snap", "data", 3);
     overflowed.invalid = true;
     assertThatThrownBy(() -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
   }
 
   /// A host with a few files in every file system.
@@ -393,7 +393,7 @@ class InspectionTest {
 
     /// An action that runs concurrently with a program.
     private interface Meanwhile {
-      void happens() throws StorageFailure;
+      void happens() throws StorageSystemException;
     }
 
     FilesInside(CommandRunner commands) {
@@ -441,7 +441,7 @@ class InspectionTest {
       if (other != null) {
         try {
           other.happens();
-        } catch (StorageFailure e) {
+        } catch (StorageSystemException e) {
           throw new AssertionError(e);
         }
       }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.lvm.inventory.InventoryMapping;
 import io.lumeo.lvm.inventory.LvmReader;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.ManyVolumes;
 import java.time.InstantSource;
@@ -16,7 +16,7 @@ class ManyVolumesTest {
   private static final int COUNT = 10_000;
 
   @Test
-  void tenThousandVolumesAreReadAndToldApart() throws StorageFailure {
+  void tenThousandVolumesAreReadAndToldApart() throws StorageSystemException {
     var host = new ManyVolumes(COUNT);
     var state = new LvmReader(host, InstantSource.system()).read();
     var inventory = InventoryMapping.of("many", state);

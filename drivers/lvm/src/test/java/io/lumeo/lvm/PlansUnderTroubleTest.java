@@ -7,15 +7,15 @@ import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost.Killed;
 import io.lumeo.lvm.SimulatedHost.Trouble;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanEntry;
+import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -48,7 +48,7 @@ class PlansUnderTroubleTest {
 
   @SeededTest(seeds = 250, nightly = 1000)
   void whateverBefallsAPlanItIsReportedAndFinishedOrTakenBack(Random random)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var host = host();
     var unjournaled = watch(host);
     var change = change(host, random);
@@ -60,7 +60,7 @@ class PlansUnderTroubleTest {
     boolean succeeded = apply(first, plan);
     host.heal();
     if (!succeeded && !host.shape().equals(before)) {
-      assertThat(isDone(plan) || !first.unfinished().isEmpty())
+      assertThat(isDone(plan) || !first.unfinishedPlans().isEmpty())
           .as("half done and not reported")
           .isTrue();
     }
@@ -75,7 +75,7 @@ class PlansUnderTroubleTest {
     endAll(second, random);
 
     assertThat(unjournaled).as("done without the journal's knowledge").isEmpty();
-    assertThat(second.unfinished()).isEmpty();
+    assertThat(second.unfinishedPlans()).isEmpty();
     noLockIsLeft();
     everythingIsWhole(host, change);
   }
@@ -102,19 +102,19 @@ class PlansUnderTroubleTest {
     host.thick("logs", 50).with("xfs", "/var/log");
     host.thick("origin", 40).with("ext4", "");
     host.classic("origin-snap", "origin", 10);
-    host.thick("secret", 50).encrypted("ext4", "/secret").tagged(OwnTags.keyFile(KEY));
-    host.thick("unused", 50).encrypted("xfs", "").tagged(OwnTags.keyFile(KEY));
+    host.thick("secret", 50).encrypted("ext4", "/secret").tagged(VolumeTags.keyFile(KEY));
+    host.thick("unused", 50).encrypted("xfs", "").tagged(VolumeTags.keyFile(KEY));
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "");
     host.thin("mail", "pool", 100).with("xfs", "/mail");
-    host.thin("home-snap", "pool", 100).tagged(OwnTags.MANAGED, "lumeo.policy=p").origin = "home";
-    host.thin("mail-snap", "pool", 100).tagged(OwnTags.MANAGED).origin = "mail";
-    host.thin("old", "pool", 10).tagged(OwnTags.MANAGED);
-    host.thin("copy", "pool", 10).tagged(OwnTags.MANAGED, OwnTags.copy("monday"));
+    host.thin("home-snap", "pool", 100).tagged(VolumeTags.MANAGED, "lumeo.policy=p").origin = "home";
+    host.thin("mail-snap", "pool", 100).tagged(VolumeTags.MANAGED).origin = "mail";
+    host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
+    host.thin("copy", "pool", 10).tagged(VolumeTags.MANAGED, VolumeTags.copy("monday"));
     host.thin("arriving", "pool", 10)
-        .tagged(OwnTags.MANAGED, OwnTags.copy("tuesday"), OwnTags.arriving("monday"));
+        .tagged(VolumeTags.MANAGED, VolumeTags.copy("tuesday"), VolumeTags.incompleteCopy("monday"));
     host.thin(GONE, "pool", 10)
-        .tagged(OwnTags.MANAGED, OwnTags.trash("gone-before"), OwnTags.trashUntil(NOW));
+        .tagged(VolumeTags.MANAGED, VolumeTags.trash("gone-before"), VolumeTags.trashUntil(NOW));
     return host;
   }
 
@@ -131,7 +131,7 @@ class PlansUnderTroubleTest {
             new Change.CreateVolume(uuid(host, "pool"), "v", 100 * mib, none),
             new Change.CreateVolume(SimulatedHost.GROUP_UUID, "v", 100 * mib, none, KEY),
             new Change.CreateVolume(uuid(host, "pool"), "v", 100 * mib, none, KEY),
-            new Change.ExtendVolume(uuid(host, "secret"), 300 * mib, WithFileSystem.GROW),
+            new Change.ExtendVolume(uuid(host, "secret"), 300 * mib, FileSystemResize.GROW),
             new Change.Lock(uuid(host, "unused")),
             new Change.Unlock(uuid(host, "unused"), OTHER_KEY),
             new Change.BeginCopy(
@@ -156,10 +156,10 @@ class PlansUnderTroubleTest {
                 List.of("/dev/sdb"),
                 null,
                 none),
-            new Change.ExtendVolume(uuid(host, "data"), 300 * mib, WithFileSystem.GROW),
-            new Change.ExtendVolume(uuid(host, "logs"), 300 * mib, WithFileSystem.GROW),
-            new Change.ExtendVolume(uuid(host, "home"), 500 * mib, WithFileSystem.GROW),
-            new Change.ExtendVolume(uuid(host, "mail"), 500 * mib, WithFileSystem.GROW),
+            new Change.ExtendVolume(uuid(host, "data"), 300 * mib, FileSystemResize.GROW),
+            new Change.ExtendVolume(uuid(host, "logs"), 300 * mib, FileSystemResize.GROW),
+            new Change.ExtendVolume(uuid(host, "home"), 500 * mib, FileSystemResize.GROW),
+            new Change.ExtendVolume(uuid(host, "mail"), 500 * mib, FileSystemResize.GROW),
             new Change.ExtendSnapshotStore(uuid(host, "origin-snap"), 60 * mib),
             new Change.ExtendPoolData(uuid(host, "pool"), 1000 * mib),
             new Change.ExtendPoolMetadata(uuid(host, "pool"), 32 * mib),
@@ -175,7 +175,7 @@ class PlansUnderTroubleTest {
             new Change.Trash(uuid(host, "old"), Duration.ofDays(7)),
             new Change.RestoreFromTrash(uuid(host, GONE)),
             new Change.Purge(uuid(host, GONE)),
-            new Change.SetSelfExtension(uuid(host, "pool"), new SelfExtension(70, 20, true, null)));
+            new Change.SetAutoExtend(uuid(host, "pool"), new AutoExtendRule(70, 20, true, null)));
     return changes.get(random.nextInt(changes.size()));
   }
 
@@ -190,12 +190,12 @@ class PlansUnderTroubleTest {
       try {
         boolean known = false;
         for (var half : journal().unfinished()) {
-          known |= speaksOf(journal().toResume(half.plan().id()).orElseThrow(), arguments);
+          known |= speaksOf(journal().loadForResume(half.plan().id()).orElseThrow(), arguments);
         }
         if (!known) {
           unjournaled.add(arguments);
         }
-      } catch (StorageFailure e) {
+      } catch (StorageSystemException e) {
         throw new AssertionError(e);
       }
     });
@@ -206,11 +206,11 @@ class PlansUnderTroubleTest {
     return new PlanJournal<>(directory.resolve("plans/host"), Step.class);
   }
 
-  private static boolean speaksOf(PlanEntry<Step> entry, List<String> arguments) {
+  private static boolean speaksOf(PlanJournalEntry<Step> entry, List<String> arguments) {
     for (int i = 0; i < entry.states().size(); i++) {
       var step = entry.draft().steps().get(i);
       boolean running =
-          entry.states().get(i) == PlanEntry.State.BEGUN && ends(step.arguments(), arguments);
+          entry.states().get(i) == PlanJournalEntry.StepState.BEGUN && ends(step.arguments(), arguments);
       if (running || ends(step.undo(), arguments)) {
         return true;
       }
@@ -235,7 +235,7 @@ class PlansUnderTroubleTest {
   private static boolean apply(LvmSystem system, Plan plan) {
     try {
       return system.apply(plan, ProgressMonitor.none()).result() != Result.UNDONE;
-    } catch (StorageFailure | Killed e) {
+    } catch (StorageSystemException | Killed e) {
       assertThat(e).isNotNull();
       return false;
     }
@@ -243,30 +243,30 @@ class PlansUnderTroubleTest {
 
   private static void endAll(LvmSystem system, Random random) {
     try {
-      for (var unfinished : system.unfinished()) {
+      for (var unfinished : system.unfinishedPlans()) {
         end(system, unfinished, random.nextBoolean());
       }
-    } catch (StorageFailure | Killed e) {
+    } catch (StorageSystemException | Killed e) {
       assertThat(e).isNotNull(); // retried when the host has recovered
     }
   }
 
   /// Rolls the plan back if requested and possible; otherwise finishes it.
   private static void end(LvmSystem system, UnfinishedPlan unfinished, boolean back)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (back) {
       try {
         assertThat(system.undo(unfinished, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
         return;
-      } catch (StorageFailure.Refused cannotBeTakenBack) {
+      } catch (StorageSystemException.Refused cannotBeTakenBack) {
         assertThat(cannotBeTakenBack).hasMessageContaining("finish the plan");
       }
     }
-    system.finish(unfinished, ProgressMonitor.none());
+    system.resume(unfinished, ProgressMonitor.none());
   }
 
-  private void noLockIsLeft() throws StorageFailure {
-    new ChangeLocks(directory.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg").close();
+  private void noLockIsLeft() throws StorageSystemException {
+    new PoolLockManager(directory.resolve("locks/host")).acquire(SimulatedHost.GROUP_UUID, "vg").close();
   }
 
   private void everythingIsWhole(SimulatedHost host, Change change) {
@@ -279,7 +279,7 @@ class PlansUnderTroubleTest {
       assertThat(lv.name.startsWith("lumeo-meta-") || lv.name.startsWith("lumeo-verify-"))
           .as("a part is left: " + lv.name)
           .isFalse();
-      boolean trashed = OwnTags.trashedNameIn(lv.tags).isPresent();
+      boolean trashed = VolumeTags.trashedNameIn(lv.tags).isPresent();
       assertThat(lv.name.startsWith(TrashPlanner.NAME_PREFIX) && !trashed)
           .as("in the trash without its tags: " + lv.name)
           .isFalse();

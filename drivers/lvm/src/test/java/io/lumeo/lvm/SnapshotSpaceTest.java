@@ -9,8 +9,8 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,7 +99,7 @@ class SnapshotSpaceTest {
     }
   }
 
-  private String uuid(String name) throws StorageFailure {
+  private String uuid(String name) throws StorageSystemException {
     var inventory = lvm.inventory();
     return inventory
         .pool(name)
@@ -109,7 +109,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void aSnapshotHoldsWhatIsItsAloneAndWhatNothingNewerHas() throws StorageFailure {
+  void aSnapshotHoldsWhatIsItsAloneAndWhatNothingNewerHas() throws StorageSystemException {
     assertThat(lvm.snapshotSpace(uuid("pool")))
         .containsExactly(new SnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
     assertThat(asked.getFirst()).isEqualTo("dmsetup message vg-pool-tpool 0 reserve_metadata_snap");
@@ -120,7 +120,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatDeletingAnyVolumeWouldFreeIsCounted() throws StorageFailure {
+  void whatDeletingAnyVolumeWouldFreeIsCounted() throws StorageSystemException {
     var thick = host.thick("thick", 10).uuid;
     var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
     assertThat(lvm.exclusiveBytes(expected.keySet(), ProgressMonitor.none())).isEqualTo(expected);
@@ -128,7 +128,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void theMetadataAreLetGoOfWhenAProgramFails() throws StorageFailure {
+  void theMetadataAreLetGoOfWhenAProgramFails() throws StorageSystemException {
     failing = "thin_ls";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("thin_ls");
@@ -160,11 +160,11 @@ class SnapshotSpaceTest {
     Files.writeString(mark, "");
     held = true;
     host.lose(host.named("home-snap"));
-    try (var _ = new ChangeLocks(directory.resolve("locks/here")).take(uuid("pool"), "it")) {
-      lvm.unfinished();
+    try (var _ = new PoolLockManager(directory.resolve("locks/here")).acquire(uuid("pool"), "it")) {
+      lvm.unfinishedPlans();
       assertThat(held).as("another process still reads").isTrue();
     }
-    lvm.unfinished();
+    lvm.unfinishedPlans();
     assertThat(held).isFalse();
     assertThat(mark).doesNotExist();
   }
@@ -184,7 +184,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void aPoolWhoseMetadataCouldFillMeanwhileIsNotRead() throws StorageFailure {
+  void aPoolWhoseMetadataCouldFillMeanwhileIsNotRead() throws StorageSystemException {
     host.named("pool").metadata = "75.01";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool))

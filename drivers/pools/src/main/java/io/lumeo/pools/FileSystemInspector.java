@@ -2,8 +2,8 @@ package io.lumeo.pools;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
@@ -20,14 +20,14 @@ public interface FileSystemInspector {
   ///
   /// @param inspection the inspection name, which identifies leftovers if the process is killed
   /// @param device the volume; only read, and closed by the caller
-  /// @throws StorageFailure if the inspection is unsupported or fails
+  /// @throws StorageSystemException if the inspection is unsupported or fails
   /// @throws IOException if the device cannot be accessed
-  Inspection inspect(
+  InspectionReport inspect(
       String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure, IOException;
+      throws StorageSystemException, IOException;
 
   /// Removes what an interrupted inspection has left on the host.
   ///
-  /// @throws StorageFailure if the cleanup fails
-  default void removeLeftover(String inspection) throws StorageFailure {}
+  /// @throws StorageSystemException if the cleanup fails
+  default void removeLeftover(String inspection) throws StorageSystemException {}
 }

@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.ExportNames;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
@@ -75,7 +75,7 @@ public class OpenPool implements Closeable {
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
   ///
   /// @throws IOException if the pool cannot be read
-  public static ExportNames exportNames(ThinVolumeManager volumes) throws IOException {
+  public static ExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
     var index = new PoolState.Index(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
             new OpenPool(volumes, Serving.NOBODY).summary(), index, List.of(), Instant.EPOCH)
@@ -230,7 +230,7 @@ public class OpenPool implements Closeable {
   ///
   /// @throws StorageException.Busy if this moves a volume with clients to the trash
   public void relabel(ThinVolume volume, String name, Set<String> tags) throws IOException {
-    if (OwnTags.isInTrash(tags) && !OwnTags.isInTrash(volume.tags())) {
+    if (VolumeTags.isInTrash(tags) && !VolumeTags.isInTrash(volume.tags())) {
       serving.undisturbed(volume, () -> volumes.relabel(volume.id(), name, tags));
     } else {
       volumes.relabel(volume.id(), name, tags);
@@ -262,8 +262,8 @@ public class OpenPool implements Closeable {
   /// @throws StorageException.Busy if it is held or has clients
   public void delete(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     try {
-      OwnTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
-    } catch (StorageFailure.Refused e) {
+      VolumeTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
+    } catch (StorageSystemException.Refused e) {
       throw new StorageException.Busy(String.valueOf(e.getMessage()));
     }
     serving.undisturbed(

@@ -2,9 +2,9 @@ package io.lumeo.pools;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
 import java.util.List;
 import java.util.TreeSet;
@@ -13,7 +13,7 @@ import java.util.TreeSet;
 /// is tagged as incomplete, and becomes a snapshot when the transfer ends.
 record PoolCopies(PoolState state, PoolPlanBuilder draft) {
 
-  PoolPlanBuilder begin(BeginCopy change) throws StorageFailure {
+  PoolPlanBuilder begin(BeginCopy change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.hasRoom(state.pool());
     zeroesNewBlocks(state.pool());
@@ -48,10 +48,10 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete. The
   /// freeze detects open clients, and waits for one that has just left.
-  PoolPlanBuilder seal(String uuid, boolean complete) throws StorageFailure {
+  PoolPlanBuilder seal(String uuid, boolean complete) throws StorageSystemException {
     var volume = PoolGuards.volume(state, uuid);
     draft.touching(volume);
-    if (!OwnTags.isArriving(volume.tags())) {
+    if (!VolumeTags.isIncompleteCopy(volume.tags())) {
       return draft.note("'%s' is not an incoming replicated snapshot", volume.name());
     }
     if (!volume.isSnapshot()) {
@@ -61,7 +61,7 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
     }
     if (complete) {
       var tags = new TreeSet<>(volume.tags());
-      tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
+      tags.removeIf(tag -> VolumeTags.isIncompleteCopy(List.of(tag)));
       draft.retag(volume, tags);
     }
     return draft.expect("'%s' is a read-only snapshot", volume.name());

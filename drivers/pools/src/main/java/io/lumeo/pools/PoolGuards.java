@@ -3,13 +3,13 @@ package io.lumeo.pools;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.FlatNamespace;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,7 @@ final class PoolGuards {
 
   static void canBeChanged(PoolSummary pool) throws Refused {
     if (!pool.canBeChanged()) {
-      throw new StorageFailure.ReadOnly(
+      throw new StorageSystemException.ReadOnly(
           pool.health().reason(), pool.health().remedies().toArray(Remedy[]::new));
     }
   }
@@ -99,7 +99,7 @@ final class PoolGuards {
     if (!snapshot.isSnapshot() || !Lineage.of(state, volume).mayMeet(Lineage.of(state, snapshot))) {
       throw new Refused(
           "'%s' is not a snapshot of '%s'; clone it instead"
-              .formatted(FlatNamespace.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
+              .formatted(SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
     }
   }
 

@@ -2,19 +2,19 @@ package io.lumeo.pools;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.ExportNames;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,7 +36,7 @@ final class PoolInventory {
           null,
           false,
           null,
-          SnapshotNames.PLAIN,
+          SnapshotNamingRules.DEFAULT,
           new PoolRemedies(
               Map.of("activate", RemedyAction.SERVE_POOL),
               "Stop the process that has the pool open, then check the pool.",
@@ -47,23 +47,23 @@ final class PoolInventory {
   private static final int LARGEST_THRESHOLD = 99;
   private static final Pattern EXPORT_NAME = Pattern.compile("(://[^/]*/)[^?]*");
 
-  private static final Set<Capability> OF_VOLUME =
-      commonAnd(Capability.EXTEND_ONLINE, Capability.SHRINK, Capability.QUOTA, Capability.TRIM);
-  private static final Set<Capability> OF_SNAPSHOT = commonAnd();
-  private static final Set<Capability> OF_SNAPSHOT_WITH_ORIGIN = commonAnd(Capability.ROLL_BACK);
+  private static final Set<StorageCapability> OF_VOLUME =
+      commonAnd(StorageCapability.EXTEND_ONLINE, StorageCapability.SHRINK, StorageCapability.QUOTA, StorageCapability.TRIM);
+  private static final Set<StorageCapability> OF_SNAPSHOT = commonAnd();
+  private static final Set<StorageCapability> OF_SNAPSHOT_WITH_ORIGIN = commonAnd(StorageCapability.ROLL_BACK);
 
   private final PoolState state;
 
   /// The health shared by all volumes.
-  private final Health health;
+  private final HealthStatus health;
 
   /// Built for the first address.
-  private @Nullable ExportNames exportNames;
+  private @Nullable ExportNameResolver exportNames;
 
   private PoolInventory(PoolState state) {
     this.state = state;
     var ofPool = state.pool().health();
-    this.health = ofPool.state() == Health.State.FAILED ? ofPool : Health.ok();
+    this.health = ofPool.state() == HealthStatus.State.FAILED ? ofPool : HealthStatus.ok();
   }
 
   static Inventory of(String system, PoolState state) {
@@ -104,7 +104,7 @@ final class PoolInventory {
         new TreeSet<>(),
         pool.health(),
         capabilities(),
-        Layout.PLAIN,
+        RaidLayout.LINEAR,
         options(pool),
         null);
   }
@@ -124,26 +124,26 @@ final class PoolInventory {
         options.commitPeriod().toSeconds());
   }
 
-  private static Usage data(PoolSummary pool) {
+  private static SpaceUsage data(PoolSummary pool) {
     return usage(pool.status().dataTotalBytes(), pool.status().dataUsedBytes());
   }
 
-  private static Usage metadata(PoolSummary pool) {
+  private static SpaceUsage metadata(PoolSummary pool) {
     return usage(pool.status().metadataTotalBytes(), pool.status().metadataUsedBytes());
   }
 
-  private static Usage usage(long sizeBytes, long usedBytes) {
-    return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
+  private static SpaceUsage usage(long sizeBytes, long usedBytes) {
+    return new SpaceUsage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
   }
 
   /// Always monitored: the process that writes to the pool also extends it.
-  private static Pool.@Nullable SelfExtension selfExtension(PoolSummary pool) {
+  private static Pool.@Nullable AutoExtendRule selfExtension(PoolSummary pool) {
     var extension = pool.options().autoExtension();
     if (extension == null) {
       return null;
     }
     int free = percent(pool.lowWaterBytes(), pool.status().dataTotalBytes());
-    return new Pool.SelfExtension(
+    return new Pool.AutoExtendRule(
         Math.clamp(100L - free, LEAST_THRESHOLD, LARGEST_THRESHOLD),
         Math.max(1, percent(extension.stepBytes(), pool.status().dataTotalBytes())),
         true,
@@ -154,21 +154,21 @@ final class PoolInventory {
     return whole == 0 ? 0 : (int) Math.round(100.0 * part / whole);
   }
 
-  private Set<Capability> capabilities() {
+  private Set<StorageCapability> capabilities() {
     if (!state.pool().canBeChanged()) {
       return Set.of();
     }
     var can =
         EnumSet.of(
-            Capability.THIN_SNAPSHOT,
-            Capability.SNAPSHOTS_AT_ONCE,
-            Capability.EXTEND_DATA,
-            Capability.EXTEND_METADATA,
-            Capability.QUOTA,
-            Capability.EXTERNAL_ORIGIN,
-            Capability.EXTENDS_ITSELF);
+            StorageCapability.THIN_SNAPSHOT,
+            StorageCapability.CROSS_POOL_SNAPSHOTS,
+            StorageCapability.EXTEND_DATA,
+            StorageCapability.EXTEND_METADATA,
+            StorageCapability.QUOTA,
+            StorageCapability.EXTERNAL_ORIGIN,
+            StorageCapability.AUTO_EXTEND);
     if (state.pool().options().discard() != DiscardMode.IGNORE) {
-      can.add(Capability.TRIM);
+      can.add(StorageCapability.TRIM);
     }
     return can;
   }
@@ -184,7 +184,7 @@ final class PoolInventory {
         null,
         data(volume),
         origin,
-        OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
+        VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
         !state.clients(volume).isEmpty(),
@@ -192,7 +192,7 @@ final class PoolInventory {
         null,
         health,
         capabilities(volume, origin),
-        Layout.PLAIN,
+        RaidLayout.LINEAR,
         new Volume.Attributes(
             address(volume),
             volume.quotaBytes(),
@@ -206,7 +206,7 @@ final class PoolInventory {
   /// first export with the volume's name as its path.
   private @Nullable String address(io.lumeo.thin.volume.ThinVolume volume) {
     var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
-    if (served == null || OwnTags.isInTrash(volume.tags())) {
+    if (served == null || VolumeTags.isInTrash(volume.tags())) {
       return null;
     }
     if (exportNames == null) {
@@ -215,11 +215,11 @@ final class PoolInventory {
     return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
   }
 
-  private Usage data(io.lumeo.thin.volume.ThinVolume volume) {
+  private SpaceUsage data(io.lumeo.thin.volume.ThinVolume volume) {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
-  private Set<Capability> capabilities(
+  private Set<StorageCapability> capabilities(
       io.lumeo.thin.volume.ThinVolume volume, @Nullable String origin) {
     if (!state.pool().canBeChanged()) {
       return Set.of();
@@ -227,13 +227,13 @@ final class PoolInventory {
     if (!volume.isSnapshot()) {
       return OF_VOLUME;
     }
-    return origin != null && OwnTags.copiedIn(volume.tags()).isEmpty()
+    return origin != null && VolumeTags.copySourceIn(volume.tags()).isEmpty()
         ? OF_SNAPSHOT_WITH_ORIGIN
         : OF_SNAPSHOT;
   }
 
-  private static Set<Capability> commonAnd(Capability... more) {
-    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);
+  private static Set<StorageCapability> commonAnd(StorageCapability... more) {
+    var can = EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH);
     Collections.addAll(can, more);
     return Collections.unmodifiableSet(can);
   }

@@ -1,8 +1,8 @@
 package io.lumeo.pools;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
@@ -27,7 +27,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageFailure {
+  protected VolumeRef volume(String uuid) throws StorageSystemException {
     return state.ref(PoolGuards.volume(state, uuid));
   }
 
@@ -38,16 +38,16 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
 
   /// `thin-N` is reserved for the device with that id.
   @Override
-  protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
+  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
     if (renamed == null || !name.equals("thin-" + state.get(renamed).id().value())) {
       PoolGuards.isValid(() -> ThinVolumeManager.checkNewName(name));
     }
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageFailure {
+  protected void checkRemovable(String uuid) throws StorageSystemException {
     // The client of an inspection may not be gone yet; the step itself waits for it.
-    if (!state.get(uuid).tags().contains(OwnTags.VERIFY)) {
+    if (!state.get(uuid).tags().contains(VolumeTags.VERIFY)) {
       PoolGuards.notInUse(state, state.get(uuid));
     }
   }
@@ -63,7 +63,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
     var volume = state.get(uuid);
     var name = state.ref(volume).name();
     return touching(volume)
-        .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
+        .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
         .step(
             "permanently remove '%s'".formatted(name),
             new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))

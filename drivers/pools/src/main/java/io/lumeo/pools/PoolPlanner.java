@@ -2,13 +2,13 @@ package io.lumeo.pools;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.naming.FlatNamespace;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateClone;
@@ -22,10 +22,10 @@ import io.lumeo.storage.plan.Change.RollBack;
 import io.lumeo.storage.plan.Change.SetDiscards;
 import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
-import io.lumeo.storage.plan.Change.SetSelfExtension;
+import io.lumeo.storage.plan.Change.SetAutoExtend;
 import io.lumeo.storage.plan.Change.SetTags;
 import io.lumeo.storage.plan.Change.Trim;
-import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.thin.PoolMode;
@@ -54,7 +54,7 @@ final class PoolPlanner {
     this.draft = new PoolPlanBuilder(state, id, options);
   }
 
-  PoolPlanBuilder plan(Change change) throws StorageFailure {
+  PoolPlanBuilder plan(Change change) throws StorageSystemException {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions || change instanceof Activate)) {
       PoolGuards.canBeChanged(pool);
@@ -74,7 +74,7 @@ final class PoolPlanner {
       case Trim c -> trim(c);
       case SetDiscards c -> setDiscards(c);
       case SetErrorIfNoSpace c -> setErrorIfNoSpace(c);
-      case SetSelfExtension c -> setSelfExtension(c);
+      case SetAutoExtend c -> setSelfExtension(c);
       case Activate c -> activate(c);
       case Rename c -> draft.rename(c);
       case SetTags c -> draft.setTags(c);
@@ -166,7 +166,7 @@ final class PoolPlanner {
 
   // --- creation
 
-  private PoolPlanBuilder createVolume(CreateVolume change) throws StorageFailure {
+  private PoolPlanBuilder createVolume(CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null) {
       throw encryptsNothing();
     }
@@ -183,7 +183,7 @@ final class PoolPlanner {
         .expect("no data space is used until it is written");
   }
 
-  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageFailure {
+  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageSystemException {
     var snapshots = new ArrayList<PoolAction.Snapshot>();
 
     for (var change : changes) {
@@ -211,7 +211,7 @@ final class PoolPlanner {
   }
 
   private PoolAction.Snapshot snapshot(ThinVolume origin, String name, Collection<String> tags)
-      throws StorageFailure {
+      throws StorageSystemException {
     var uuid = state.uuid(origin);
     var naming = draft.newSnapshot(uuid, name, tags);
     return new PoolAction.Snapshot(uuid, origin.name(), naming.storedName(), naming.tags());
@@ -225,13 +225,13 @@ final class PoolPlanner {
     var only = snapshots.getFirst();
     return draft.step(
         "take snapshot '%s' of '%s'"
-            .formatted(FlatNamespace.nameOf(only.name(), only.tags()), only.origin()),
+            .formatted(SnapshotAliasMapper.nameOf(only.name(), only.tags()), only.origin()),
         action,
         new PoolAction.RemoveMade(only.name(), true, id.text()));
   }
 
-  private PoolPlanBuilder createClone(CreateClone change) throws StorageFailure {
-    boolean isOfInspection = CloneInspector.isOfInspection(change);
+  private PoolPlanBuilder createClone(CreateClone change) throws StorageSystemException {
+    boolean isOfInspection = CloneBasedInspector.isInspectionClone(change);
 
     var source = PoolGuards.volume(state, change.source());
     // An inspection clone is only read, so it needs no data blocks.
@@ -253,12 +253,12 @@ final class PoolPlanner {
 
   // --- sizes
 
-  private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageFailure {
+  private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageSystemException {
     var volume = writable(change.volume());
-    if (change.fileSystem() == WithFileSystem.GROW) {
+    if (change.fileSystem() == FileSystemResize.GROW) {
       throw seesNoFileSystems();
     }
-    var title = draft.touching(volume).extension(change, volume.sizeBytes());
+    var title = draft.touching(volume).describeExtension(change, volume.sizeBytes());
     if (title.isEmpty()) {
       return draft;
     }
@@ -271,7 +271,7 @@ final class PoolPlanner {
         .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageFailure {
+  private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageSystemException {
     var volume = writable(change.volume());
 
     long size = change.sizeBytes();
@@ -296,7 +296,7 @@ final class PoolPlanner {
         .note("data beyond the new size is lost; shrink the file system first");
   }
 
-  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageFailure {
+  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageSystemException {
     var volume = PoolGuards.volume(state, change.volume());
     var quota = PoolGuards.quota(change.quotaBytes());
     var words = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
@@ -313,7 +313,7 @@ final class PoolPlanner {
         .expect("'%s' has %s", volume.name(), words);
   }
 
-  private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageFailure {
+  private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
@@ -330,7 +330,7 @@ final class PoolPlanner {
         .note("the pool cannot be shrunk afterwards");
   }
 
-  private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
+  private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth(
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
@@ -363,7 +363,7 @@ final class PoolPlanner {
 
   // --- modification
 
-  private PoolPlanBuilder rollBack(RollBack change) throws StorageFailure {
+  private PoolPlanBuilder rollBack(RollBack change) throws StorageSystemException {
     var volume = writable(change.volume());
 
     var snapshot = PoolGuards.volume(state, change.snapshot());
@@ -379,7 +379,7 @@ final class PoolPlanner {
           .expect("'%s' preserves the current content of '%s'", safety, volume.name());
     }
     draft.step(
-        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         new PoolAction.RollBack(
             state.uuid(volume),
             volume.name(),
@@ -393,7 +393,7 @@ final class PoolPlanner {
     return draft;
   }
 
-  private PoolPlanBuilder trim(Trim change) throws StorageFailure {
+  private PoolPlanBuilder trim(Trim change) throws StorageSystemException {
     var volume = writable(change.volume());
     return draft
         .touching(volume)
@@ -406,7 +406,7 @@ final class PoolPlanner {
                 + " is mounted");
   }
 
-  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageFailure {
+  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(change.mode(), null);
     requirePossible(wanted);
@@ -440,7 +440,7 @@ final class PoolPlanner {
             pool.uuid(), lowWater, null, null, null, null, null, step, maximum, null));
   }
 
-  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageFailure {
+  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
     if (PoolActionChecks.isDone(wanted, state)) {
@@ -455,7 +455,7 @@ final class PoolPlanner {
     return draft.step("set the pool's options", wanted).expect("the pool has the new options");
   }
 
-  private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageFailure {
+  private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     for (var volume : state.volumes()) {
       if (change.deletes(volume.id().value())) {
@@ -472,7 +472,7 @@ final class PoolPlanner {
         .expect("the pool has executed '%s'", text);
   }
 
-  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
+  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(null, change.enabled());
     if (PoolActionChecks.isDone(wanted, state)) {
@@ -485,7 +485,7 @@ final class PoolPlanner {
             "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
   }
 
-  private PoolPlanBuilder setSelfExtension(SetSelfExtension change) throws StorageFailure {
+  private PoolPlanBuilder setSelfExtension(SetAutoExtend change) throws StorageSystemException {
     PoolGuards.isThisPool(state, change.pool());
     var rule = change.rule();
     var wanted = rule == null ? selfExtension(null, 0, null) : selfExtension(rule);
@@ -515,7 +515,7 @@ final class PoolPlanner {
         .expect(rule == null ? "the pool keeps its current size" : "the pool grows when it fills");
   }
 
-  private PoolAction.Configure selfExtension(io.lumeo.storage.Pool.SelfExtension rule)
+  private PoolAction.Configure selfExtension(io.lumeo.storage.Pool.AutoExtendRule rule)
       throws Refused {
     var maximum = rule.maximumBytes();
     if (maximum == null) {
@@ -545,7 +545,7 @@ final class PoolPlanner {
     return Math.max(1, Math.ceilDiv(bytes / 100 * percent, block)) * block;
   }
 
-  private PoolPlanBuilder activate(Activate change) throws StorageFailure {
+  private PoolPlanBuilder activate(Activate change) throws StorageSystemException {
     var volume = PoolGuards.volume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
@@ -555,7 +555,7 @@ final class PoolPlanner {
     return draft.touching(volume).note("'%s' is already active", volume.name());
   }
 
-  private ThinVolume writable(String uuid) throws StorageFailure {
+  private ThinVolume writable(String uuid) throws StorageSystemException {
     draft.checkWritable(uuid);
     return state.get(uuid);
   }

@@ -1,8 +1,8 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.naming.ExportNames;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
@@ -136,7 +136,7 @@ record PoolState(
   /// Finds the volume with this name if the given plan created it.
   Optional<ThinVolume> made(String name, String plan) {
     return named(name)
-        .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
+        .filter(volume -> VolumeTags.planIdIn(volume.tags()).filter(plan::equals).isPresent());
   }
 
   VolumeRef ref(ThinVolume volume) {
@@ -144,8 +144,8 @@ record PoolState(
         uuid(volume), volume.name(), volume.isSnapshot(), origin(volume), volume.tags());
   }
 
-  ExportNames exportNames() {
-    return new ExportNames(volumes().stream().map(this::ref).toList());
+  ExportNameResolver exportNames() {
+    return new ExportNameResolver(volumes().stream().map(this::ref).toList());
   }
 
   String uuid(ThinVolume volume) {
@@ -177,11 +177,11 @@ record PoolState(
   /// Returns the UUID of a volume's origin, or null if there is none or it is unknown. The origin
   /// of a replicated snapshot is the volume on the source system.
   @Nullable String origin(ThinVolume volume) {
-    var tagged = OwnTags.originIn(volume.tags());
+    var tagged = VolumeTags.originIn(volume.tags());
     if (volume.origin() == null) {
       return tagged.orElse(null);
     }
-    if (OwnTags.copiedIn(volume.tags()).isPresent() || tagged.flatMap(this::volume).isPresent()) {
+    if (VolumeTags.copySourceIn(volume.tags()).isPresent() || tagged.flatMap(this::volume).isPresent()) {
       return tagged.orElse(null);
     }
     return parent(volume).map(this::uuid).or(() -> tagged).orElse(null);
@@ -193,7 +193,7 @@ record PoolState(
     return Optional.ofNullable(volume.origin())
         .flatMap(this::named)
         .filter(
-            one -> !isYounger(one, volume) || volume.tags().contains(OwnTags.origin(uuid(one))));
+            one -> !isYounger(one, volume) || volume.tags().contains(VolumeTags.origin(uuid(one))));
   }
 
   private static boolean isYounger(ThinVolume one, ThinVolume other) {

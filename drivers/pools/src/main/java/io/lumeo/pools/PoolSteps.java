@@ -2,19 +2,19 @@ package io.lumeo.pools;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.IoFailures;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Partial;
-import io.lumeo.storage.StorageFailure.Unreachable;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.plan.Difference;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.PartiallyApplied;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.SizeDiff;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.StepFailed;
-import io.lumeo.storage.plan.StepRunner;
+import io.lumeo.storage.plan.StepFailedException;
+import io.lumeo.storage.plan.PlanStepRunner;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Runs the steps of one plan on a pool. If the pool does not respond, a step's outcome is unknown.
-final class PoolSteps implements StepRunner<PoolStep> {
+final class PoolSteps implements PlanStepRunner<PoolStep> {
   private final OpenPool pool;
   private final InstantSource clock;
   private final PlanId plan;
@@ -46,7 +46,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the
   /// engine's result is trusted.
-  Outcome runSingle(Draft<PoolStep> draft, ProgressMonitor progress) throws StorageFailure {
+  PlanOutcome runSingle(ExecutablePlan<PoolStep> draft, ProgressMonitor progress) throws StorageSystemException {
     var step = draft.steps().getFirst();
     progress.report(step.title(), 0, 1);
     if (progress.isCancelled()) {
@@ -54,28 +54,28 @@ final class PoolSteps implements StepRunner<PoolStep> {
     }
     try {
       perform(step, progress, "check the pool when it is reachable again");
-    } catch (StepFailed failed) {
+    } catch (StepFailedException failed) {
       throw failed.failure();
     }
     var touched = draft.volumes().stream().map(before::get).toList();
     lookAt(touched, step.action());
     progress.report("done", 1, 1);
     var volumes = new TreeSet<>(draft.volumes());
-    volumes.addAll(made());
+    volumes.addAll(createdVolumes());
     var effects = new ArrayList<>(draft.plan().expected());
     effects.addAll(effects());
-    return new Outcome(
+    return new PlanOutcome(
         plan.text(),
-        Outcome.Result.DONE,
+        PlanOutcome.Result.DONE,
         List.copyOf(volumes),
         effects,
         List.of(),
         null,
-        Difference.between(sizes(before, touched), sizes(now, now.volumes())));
+        SizeDiff.between(sizes(before, touched), sizes(now, now.volumes())));
   }
 
   /// Rereads the pool and only the volumes affected by the action.
-  private void lookAt(List<ThinVolume> touched, PoolAction action) throws StorageFailure {
+  private void lookAt(List<ThinVolume> touched, PoolAction action) throws StorageSystemException {
     var names = new ArrayList<>(action.newNames());
     if (action instanceof PoolAction.Relabel relabel) {
       names.add(relabel.newName());
@@ -85,46 +85,46 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       now = PoolState.readNamed(names, pool, clock.instant());
     } catch (IOException e) {
-      throw IoFailures.of("read the pool state after applying the change", e);
+      throw IoExceptionMapper.map("read the pool state after applying the change", e);
     }
   }
 
   @Override
-  public void look() throws StorageFailure {
+  public void refresh() throws StorageSystemException {
     try {
       now = PoolState.read(pool, clock.instant());
     } catch (IOException e) {
-      throw IoFailures.of("read the pool state", e);
+      throw IoExceptionMapper.map("read the pool state", e);
     }
   }
 
   @Override
-  public boolean isRepeated(PoolStep step) {
+  public boolean isRerunOnResume(PoolStep step) {
     return step.action() instanceof PoolAction.Trim;
   }
 
   @Override
-  public boolean canBeTakenBack(PoolStep step) {
+  public boolean isReversible(PoolStep step) {
     return step.undo() != null;
   }
 
   @Override
   public boolean isDone(PoolStep step) {
-    return !isRepeated(step) && PoolActionChecks.isDone(step.action(), now);
+    return !isRerunOnResume(step) && PoolActionChecks.isDone(step.action(), now);
   }
 
   @Override
-  public Optional<String> hindrance(PoolStep step) throws StorageFailure {
-    look();
+  public Optional<String> blockingReason(PoolStep step) throws StorageSystemException {
+    refresh();
     return PoolActionChecks.hindrance(step.action(), now);
   }
 
   @Override
-  public void run(PoolStep step, ProgressMonitor progress) throws StepFailed, StorageFailure {
+  public void run(PoolStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
     perform(step, progress, "the plan is unfinished");
-    look();
-    if (!isRepeated(step) && !isDone(step)) {
-      throw new StepFailed(
+    refresh();
+    if (!isRerunOnResume(step) && !isDone(step)) {
+      throw new StepFailedException(
           new CommandFailed(
               ("the pool reported success, but the request to %s had no visible effect;"
                   + " check the pool")
@@ -134,14 +134,14 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   /// @param advice appended to the error if the outcome is unknown
   private void perform(PoolStep step, ProgressMonitor progress, String advice)
-      throws StepFailed, StorageFailure {
+      throws StepFailedException, StorageSystemException {
     try {
       long freed = pool.run(step.action(), now, watched(step, progress));
       if (step.action() instanceof PoolAction.Trim trim) {
         said.add("%s reclaimed from '%s'".formatted(HumanFormat.bytes(freed), trim.name()));
       }
     } catch (IOException e) {
-      afterComplaint(step, IoFailures.of(step.title(), e), advice);
+      afterComplaint(step, IoExceptionMapper.map(step.title(), e), advice);
     }
   }
 
@@ -153,24 +153,24 @@ final class PoolSteps implements StepRunner<PoolStep> {
   }
 
   /// A step that failed may still have been done, as when a reply was lost.
-  private void afterComplaint(PoolStep step, StorageFailure complaint, String advice)
-      throws StepFailed, StorageFailure {
+  private void afterComplaint(PoolStep step, StorageSystemException complaint, String advice)
+      throws StepFailedException, StorageSystemException {
     try {
-      look();
-    } catch (StorageFailure unseen) {
+      refresh();
+    } catch (StorageSystemException unseen) {
       throw new Unreachable(
           "it is not known whether plan %s could %s: %s; %s"
               .formatted(plan, step.title(), complaint.getMessage(), advice),
           complaint);
     }
     // Busy means that nothing was done; any visible effect came from another client.
-    if (complaint instanceof StorageFailure.Busy || !isDone(step)) {
-      throw new StepFailed(complaint);
+    if (complaint instanceof StorageSystemException.Busy || !isDone(step)) {
+      throw new StepFailedException(complaint);
     }
   }
 
   @Override
-  public void takeBack(PoolStep step) throws StorageFailure {
+  public void rollBack(PoolStep step) throws StorageSystemException {
     var undo = step.undo();
     if (undo == null) {
       throw new AssertionError("step '%s' of plan %s cannot be undone".formatted(step.title(), plan));
@@ -178,18 +178,18 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       pool.run(undo, now, io.lumeo.thin.PoolProgressMonitor.NONE);
     } catch (IOException e) {
-      throw new Partial(
+      throw new PartiallyApplied(
           "plan %s is partially applied: cannot undo the step to %s: %s; the plan can be resumed"
               .formatted(plan, step.title(), e.getMessage()),
           e);
     }
-    look();
+    refresh();
   }
 
   @Override
-  public Collection<String> made() {
+  public Collection<String> createdVolumes() {
     return now.volumes().stream()
-        .filter(volume -> volume.tags().contains(OwnTags.run(plan)))
+        .filter(volume -> volume.tags().contains(VolumeTags.planTag(plan)))
         .map(now::uuid)
         .toList();
   }
@@ -209,14 +209,14 @@ final class PoolSteps implements StepRunner<PoolStep> {
   }
 
   @Override
-  public Difference difference() {
-    return Difference.between(sizes(before, before.volumes()), sizes(now, now.volumes()));
+  public SizeDiff difference() {
+    return SizeDiff.between(sizes(before, before.volumes()), sizes(now, now.volumes()));
   }
 
   private static SortedMap<String, Long> sizes(PoolState look, List<ThinVolume> volumes) {
     var sizes = new TreeMap<String, Long>();
     var pool = look.pool();
-    sizes.put(Difference.SEQUENCE, pool.sequence());
+    sizes.put(SizeDiff.SEQUENCE, pool.sequence());
     sizes.put(pool.uuid(), pool.status().dataTotalBytes());
     sizes.put(pool.uuid() + " metadata", pool.status().metadataTotalBytes());
     volumes.forEach(volume -> sizes.put(look.uuid(volume), volume.sizeBytes()));

@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolStatus;
@@ -25,27 +25,27 @@ record PoolSummary(
     return options.lowWaterBlocks() * status.dataBlockBytes();
   }
 
-  Health health() {
+  HealthStatus health() {
     if (status.needsCheck() && status.mode() != PoolMode.FAIL) {
-      return new Health(
-          Health.State.READ_ONLY,
+      return new HealthStatus(
+          HealthStatus.State.READ_ONLY,
           "the pool needs a check and rejects writes",
           RemedyAction.CLEAR_NEEDS_CHECK
               .of()
               .withInstruction("stop the process that has it open, then run '{command}'"));
     }
     return switch (status.mode()) {
-      case WRITE -> Health.ok();
+      case WRITE -> HealthStatus.ok();
       case FAIL ->
-          new Health(
-              Health.State.FAILED,
+          new HealthStatus(
+              HealthStatus.State.FAILED,
               "the pool has failed and rejects all I/O",
               RemedyAction.CHECK_POOL
                   .of()
                   .withInstruction("stop the process that has it open, then run '{command}'"));
       case OUT_OF_DATA_SPACE ->
-          new Health(
-              Health.State.OUT_OF_SPACE,
+          new HealthStatus(
+              HealthStatus.State.OUT_OF_SPACE,
               "the pool is out of data space, so writes that need new blocks wait or fail",
               RemedyAction.EXTEND_POOL_DATA
                   .of("", "+SIZE")
@@ -55,22 +55,22 @@ record PoolSummary(
                   .withInstruction("or free space with '{command}'"),
               RemedyAction.DELETE_VOLUME.of("NAME").withInstruction("or with '{command}'"));
       case OUT_OF_METADATA_SPACE ->
-          new Health(
-              Health.State.OUT_OF_SPACE,
+          new HealthStatus(
+              HealthStatus.State.OUT_OF_SPACE,
               "the pool is out of metadata space, so no new blocks can be written",
               RemedyAction.EXTEND_POOL_METADATA
                   .of("", "+SIZE")
                   .withInstruction("extend the metadata with '{command}'"));
       case READ_ONLY ->
           options.readOnly()
-              ? new Health(
-                  Health.State.READ_ONLY,
+              ? new HealthStatus(
+                  HealthStatus.State.READ_ONLY,
                   "the pool is configured as read-only",
                   RemedyAction.ENABLE_WRITES
                       .of()
                       .withInstruction("run '{command}' and reopen the pool to allow writes"))
-              : new Health(
-                  Health.State.READ_ONLY,
+              : new HealthStatus(
+                  HealthStatus.State.READ_ONLY,
                   "the pool is read-only because a commit failed",
                   RemedyAction.CHECK_POOL
                       .of()

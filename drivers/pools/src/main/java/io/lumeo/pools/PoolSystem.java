@@ -7,28 +7,28 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoFailures;
+import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Moved;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.BlockDeviceParts;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.naming.FlatNamespace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanEntry;
-import io.lumeo.storage.plan.PlanExecution;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// The storage system for a Lumeo pool that this process serves or opens on demand.
 ///
 /// [PoolPlanner] plans changes from the pool state. A single-step plan is one engine commit and
-/// runs directly; longer plans run through [PlanExecution] with a journal in the state directory.
+/// runs directly; longer plans run through [PlanExecutor] with a journal in the state directory.
 /// Thread-safe. Changes that could lose data are serialized across all processes that share the
 /// state directory.
 public final class PoolSystem implements StorageSystem {
@@ -60,7 +60,7 @@ public final class PoolSystem implements StorageSystem {
   private final String name;
   private final PlanJournal<PoolStep> journal;
   private final List<String> options;
-  private final ChangeLocks locks;
+  private final PoolLockManager locks;
   private final InstantSource clock;
   private final RandomGenerator random;
 
@@ -100,7 +100,7 @@ public final class PoolSystem implements StorageSystem {
     this.name = name;
     this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolStep.class);
     this.options = access.options();
-    this.locks = new ChangeLocks(stateDirectory.resolve("locks").resolve(name));
+    this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
     this.clock = clock;
     this.random = random;
     this.connections = new Connections(access);
@@ -119,7 +119,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     return PoolInventory.of(name, look());
   }
 
@@ -129,7 +129,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     return with(pool -> {
       if (pool.summary().uuid().equals(uuid)) {
         return JsonRecordMapper.fields(pool.pool());
@@ -144,12 +144,12 @@ public final class PoolSystem implements StorageSystem {
   private record VolumeDetails(int id, long snapshotTime) {}
 
   @Override
-  public List<UsageSample> usage() throws StorageFailure {
+  public List<UsageSample> usage() throws StorageSystemException {
     return PoolInventory.usage(look());
   }
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return with(service -> {
       var state = look(service);
       PoolGuards.isThisPool(state, pool);
@@ -162,7 +162,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return with(pool -> {
       var state = look(pool);
       var wanted = state.volumes().stream().filter(one -> volumes.contains(state.uuid(one)));
@@ -172,7 +172,7 @@ public final class PoolSystem implements StorageSystem {
 
   private static Map<String, Long> count(
       OpenPool pool, PoolState state, List<ThinVolume> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var bytes = new LinkedHashMap<String, Long>();
     for (var volume : volumes) {
       var what = "compute the exclusive space of '%s'".formatted(volume.name());
@@ -185,7 +185,7 @@ public final class PoolSystem implements StorageSystem {
           };
       progress.report(what, bytes.size(), volumes.size());
       if (progress.isCancelled()) {
-        throw new StorageFailure.Cancelled(
+        throw new StorageSystemException.Cancelled(
             "the space calculation was stopped before '%s'".formatted(volume.name()));
       }
       try {
@@ -193,27 +193,27 @@ public final class PoolSystem implements StorageSystem {
       } catch (StorageException.NotFound _) {
         // It was deleted since it was listed, and is left out.
       } catch (IOException e) {
-        throw IoFailures.of(what, e);
+        throw IoExceptionMapper.map(what, e);
       }
     }
     return bytes;
   }
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     return delta(snapshot, base, 0, Integer.MAX_VALUE);
   }
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
     return with(pool -> {
       var state = look(pool);
       var newer = PoolGuards.volume(state, snapshot).name();
       var older = base == null ? null : PoolGuards.volume(state, base).name();
       try {
-        var written = new ArrayList<Extent>();
-        var emptied = new ArrayList<Extent>();
+        var written = new ArrayList<VolumeRange>();
+        var emptied = new ArrayList<VolumeRange>();
         pool.volumes()
             .changes(
                 newer,
@@ -221,29 +221,29 @@ public final class PoolSystem implements StorageSystem {
                 begin,
                 (offset, lengthBytes, kind) -> {
                   (kind == ExtentState.HOLE ? emptied : written)
-                      .add(new Extent(offset, lengthBytes));
+                      .add(new VolumeRange(offset, lengthBytes));
                   return written.size() + emptied.size() < limit;
                 });
-        return new Delta(written, emptied);
+        return new SnapshotDelta(written, emptied);
       } catch (IOException e) {
-        throw IoFailures.of("list the changed blocks of '%s'".formatted(newer), e);
+        throw IoExceptionMapper.map("list the changed blocks of '%s'".formatted(newer), e);
       }
     });
   }
 
   @Override
-  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     return with(pool -> {
       var volume = PoolGuards.volume(look(pool), snapshot);
       if (!volume.isSnapshot()) {
         return List.of();
       }
-      var found = new ArrayList<Extent>();
+      var found = new ArrayList<VolumeRange>();
       pool.volumes()
           .inherited(
               volume.name(),
               (offset, lengthBytes, _) -> {
-                found.add(new Extent(offset, lengthBytes));
+                found.add(new VolumeRange(offset, lengthBytes));
                 return found.size() < MAX_UNMODIFIED_EXTENTS;
               });
       return found;
@@ -252,41 +252,41 @@ public final class PoolSystem implements StorageSystem {
 
   /// An unserved pool stays open, and locked against other processes, until the result is closed.
   @Override
-  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     try {
       var use = connections.open();
       try {
         var found = PoolGuards.volume(look(use.pool()), volume);
-        BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
-        return new BlockDeviceParts(
+        BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
+        return new BlockDeviceRangeChannel(
             found.name(), use.pool().volumes().open(found.id()), use, parts);
-      } catch (IOException | StorageFailure | RuntimeException e) {
+      } catch (IOException | StorageSystemException | RuntimeException e) {
         use.close();
         throw e;
       }
     } catch (IOException e) {
-      throw IoFailures.of("open a volume of " + name, e);
+      throw IoExceptionMapper.map("open a volume of " + name, e);
     }
   }
 
-  private PoolState look() throws StorageFailure {
+  private PoolState look() throws StorageSystemException {
     return with(this::look);
   }
 
-  private PoolState look(OpenPool pool) throws StorageFailure {
+  private PoolState look(OpenPool pool) throws StorageSystemException {
     try {
       var state = PoolState.read(pool, clock.instant());
       lastLook = state;
       return state;
     } catch (IOException e) {
-      throw IoFailures.of("read the pool state", e);
+      throw IoExceptionMapper.map("read the pool state", e);
     }
   }
 
   /// Returns the state needed to plan a change. Volumes are listed only if they have changed, and
   /// never for a snapshot of a known volume.
-  private PoolState lookFor(Change change, OpenPool pool) throws StorageFailure {
+  private PoolState lookFor(Change change, OpenPool pool) throws StorageSystemException {
     var last = lastLook;
     if (last == null) {
       return look(pool);
@@ -298,7 +298,7 @@ public final class PoolSystem implements StorageSystem {
             List.of(
                 last.get(one.volume()).name(),
                 one.name(),
-                FlatNamespace.alias(one.volume(), one.name()));
+                SnapshotAliasMapper.alias(one.volume(), one.name()));
         var few = PoolState.readNamed(names, pool, clock.instant());
         if (few.volume(one.volume()).isPresent()) {
           return few;
@@ -310,50 +310,50 @@ public final class PoolSystem implements StorageSystem {
       }
       return state;
     } catch (IOException e) {
-      throw IoFailures.of("read the pool state", e);
+      throw IoExceptionMapper.map("read the pool state", e);
     }
   }
 
   @FunctionalInterface
   private interface Work<T> {
-    T with(OpenPool pool) throws StorageFailure, IOException;
+    T with(OpenPool pool) throws StorageSystemException, IOException;
   }
 
   /// Opens the pool for the time of `work`.
-  private <T> T with(Work<T> work) throws StorageFailure {
+  private <T> T with(Work<T> work) throws StorageSystemException {
     try (var use = connections.open()) {
       return work.with(use.pool());
     } catch (IOException e) {
-      throw IoFailures.of("reach the pool of " + name, e);
+      throw IoExceptionMapper.map("reach the pool of " + name, e);
     }
   }
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     // A snapshot needs only three names, which are always reread.
     return change instanceof Change.CreateSnapshot
-        ? planFromLastLook(change)
+        ? planFromCachedState(change)
         : plan(look(), change);
   }
 
   @Override
-  public Plan planFromLastLook(Change change) throws StorageFailure {
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
     return plan(with(pool -> lookFor(change, pool)), change);
   }
 
-  private Draft<PoolStep> draft(PoolState state, Change change, PlanId id) throws StorageFailure {
+  private ExecutablePlan<PoolStep> draft(PoolState state, Change change, PlanId id) throws StorageSystemException {
     return new PoolPlanner(state, id, options)
         .plan(change)
         .build(name, change, state.pool().uuid(), state.pool().sequence());
   }
 
   /// Retries briefly, because a client that has just disconnected may still be listed.
-  private Plan plan(PoolState first, Change change) throws StorageFailure {
+  private Plan plan(PoolState first, Change change) throws StorageSystemException {
     var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
     for (var state = first; ; state = with(pool -> lookFor(change, pool))) {
       try {
-        return draft(state, change, PlanId.at(clock.instant(), random)).plan();
-      } catch (StorageFailure.Busy inUse) {
+        return draft(state, change, PlanId.generate(clock.instant(), random)).plan();
+      } catch (StorageSystemException.Busy inUse) {
         if (clientGrace.isZero() || !waiting.awaitNextAttempt()) {
           throw inUse;
         }
@@ -362,20 +362,20 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     var state = lastLook;
     return state == null
         ? StorageSystem.super.preview(change)
-        : draft(state, change, PlanId.at(clock.instant(), random)).plan();
+        : draft(state, change, PlanId.generate(clock.instant(), random)).plan();
   }
 
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
-    plan.checkMadeBy(name);
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
-      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    Work<Outcome> work =
+    Work<PlanOutcome> work =
         pool -> {
           var state = lookFor(plan.change(), pool);
           return run(pool, state, again(plan, state), progress);
@@ -383,32 +383,32 @@ public final class PoolSystem implements StorageSystem {
     return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : with(work);
   }
 
-  private Outcome locked(String uuid, Work<Outcome> work) throws StorageFailure {
-    try (var _ = locks.take(uuid, "the pool of " + name)) {
+  private PlanOutcome locked(String uuid, Work<PlanOutcome> work) throws StorageSystemException {
+    try (var _ = locks.acquire(uuid, "the pool of " + name)) {
       return with(work);
     }
   }
 
-  private Outcome run(OpenPool pool, PoolState state, Draft<PoolStep> draft, ProgressMonitor progress)
-      throws StorageFailure {
+  private PlanOutcome run(OpenPool pool, PoolState state, ExecutablePlan<PoolStep> draft, ProgressMonitor progress)
+      throws StorageSystemException {
     return draft.steps().size() == 1
         ? new PoolSteps(pool, clock, new PlanId(draft.plan().id()), state)
             .runSingle(draft, progress)
-        : execution(pool, progress, PlanEntry.begin(draft, clock.instant()), state).run();
+        : execution(pool, progress, PlanJournalEntry.begin(draft, clock.instant()), state).run();
   }
 
-  private PlanExecution<PoolStep> execution(
-      OpenPool pool, ProgressMonitor progress, PlanEntry<PoolStep> entry, PoolState state) {
+  private PlanExecutor<PoolStep> execution(
+      OpenPool pool, ProgressMonitor progress, PlanJournalEntry<PoolStep> entry, PoolState state) {
     var steps = new PoolSteps(pool, clock, new PlanId(entry.id()), state);
-    return new PlanExecution<>(steps, journal, progress, entry);
+    return new PlanExecutor<>(steps, journal, progress, entry);
   }
 
   /// Rebuilds the plan from the current state and checks that it is unchanged. A single-step plan
   /// tolerates changes to other volumes, so concurrent clients do not conflict.
-  private Draft<PoolStep> again(Plan plan, PoolState state) throws StorageFailure {
+  private ExecutablePlan<PoolStep> again(Plan plan, PoolState state) throws StorageSystemException {
     PoolGuards.isThisPool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
-      throw new Moved(
+      throw new StalePlan(
           "the pool of %s is at sequence %d and the plan was made at %d; plan again"
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
@@ -420,51 +420,51 @@ public final class PoolSystem implements StorageSystem {
   // --- interrupted plans
 
   @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
     var begun = journal.unfinished();
     try {
       return Stream.concat(begun.stream(), inspections().leftovers().stream()).toList();
-    } catch (StorageFailure.Unreachable unseen) {
+    } catch (StorageSystemException.Unreachable unseen) {
       // Leftovers are found once the pool is reachable again.
       return begun;
     }
   }
 
   @Override
-  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     boolean isClean =
         journal.unfinished().isEmpty()
-            && seen.volumes().stream().noneMatch(volume -> volume.tags().contains(OwnTags.VERIFY));
-    return isClean ? List.of() : unfinished();
+            && seen.volumes().stream().noneMatch(volume -> volume.tags().contains(VolumeTags.VERIFY));
+    return isClean ? List.of() : unfinishedPlans();
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
     var plan = unfinished.plan();
-    plan.checkMadeBy(name);
-    return CloneInspector.isLeftover(unfinished)
+    plan.checkBelongsTo(name);
+    return CloneBasedInspector.isLeftover(unfinished)
         ? inspections().removeLeftover(unfinished)
-        : settle(unfinished, progress, PlanExecution::finish);
+        : settle(unfinished, progress, PlanExecutor::resume);
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
-    return settle(unfinished, progress, PlanExecution::undo);
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+    return settle(unfinished, progress, PlanExecutor::undo);
   }
 
   @FunctionalInterface
   private interface Ending {
-    Outcome of(PlanExecution<PoolStep> begun) throws StorageFailure;
+    PlanOutcome of(PlanExecutor<PoolStep> begun) throws StorageSystemException;
   }
 
-  private Outcome settle(UnfinishedPlan unfinished, ProgressMonitor progress, Ending ending)
-      throws StorageFailure {
+  private PlanOutcome settle(UnfinishedPlan unfinished, ProgressMonitor progress, Ending ending)
+      throws StorageSystemException {
     var plan = unfinished.plan();
-    plan.checkMadeBy(name);
-    try (var _ = locks.take(plan.pool(), "the pool of " + name)) {
-      var entry = journal.toResume(plan.id());
+    plan.checkBelongsTo(name);
+    try (var _ = locks.acquire(plan.pool(), "the pool of " + name)) {
+      var entry = journal.loadForResume(plan.id());
       if (entry.isEmpty()) {
-        return Outcome.ended(plan.id());
+        return PlanOutcome.alreadyFinished(plan.id());
       }
       return with(pool -> {
         var state = look(pool);
@@ -477,7 +477,7 @@ public final class PoolSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 
@@ -492,30 +492,30 @@ public final class PoolSystem implements StorageSystem {
 
   /// Returns an inspector that uses this host and these locks, creates clones through `server` and
   /// opens them with `devices`.
-  public CloneInspector inspectionsThrough(StorageSystem server, Devices devices) {
+  public CloneBasedInspector inspectionsThrough(StorageSystem server, Devices devices) {
     return inspections(server, viewer(devices));
   }
 
-  private CloneInspector.Viewer viewer(Devices devices) {
+  private CloneBasedInspector.CloneViewer viewer(Devices devices) {
     return (inspection, clone, request, progress) -> {
       try (var device = devices.open(clone.name())) {
         return host.inspect(inspection, device, request, progress);
       } catch (IOException e) {
-        throw IoFailures.of("reach the pool of " + name, e);
+        throw IoExceptionMapper.map("reach the pool of " + name, e);
       }
     };
   }
 
-  private CloneInspector inspections() {
+  private CloneBasedInspector inspections() {
     return inspections(
         this,
         (inspection, clone, request, progress) ->
             with(pool ->
-                viewer(pool.volumes()::open).lookInto(inspection, clone, request, progress)));
+                viewer(pool.volumes()::open).inspectClone(inspection, clone, request, progress)));
   }
 
-  private CloneInspector inspections(StorageSystem pool, CloneInspector.Viewer viewer) {
-    return new CloneInspector(
-        pool, viewer, host::removeLeftover, locks, () -> PlanId.at(clock.instant(), random));
+  private CloneBasedInspector inspections(StorageSystem pool, CloneBasedInspector.CloneViewer viewer) {
+    return new CloneBasedInspector(
+        pool, viewer, host::removeLeftover, locks, () -> PlanId.generate(clock.instant(), random));
   }
 }

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -76,19 +76,19 @@ class CopiesBetweenPoolsTest {
       return List.of();
     }
 
-    Outcome apply(Change change) throws StorageFailure {
+    PlanOutcome apply(Change change) throws StorageSystemException {
       return system.apply(system.plan(change), ProgressMonitor.none());
     }
 
-    String pool() throws StorageFailure {
-      return system.outline().pools().getFirst().uuid();
+    String pool() throws StorageSystemException {
+      return system.basicInventory().pools().getFirst().uuid();
     }
 
-    Volume volume(String name) throws StorageFailure {
-      return system.outline().volume("pool/" + name).orElseThrow();
+    Volume volume(String name) throws StorageSystemException {
+      return system.basicInventory().volume("pool/" + name).orElseThrow();
     }
 
-    Volume snapshot(String name) throws StorageFailure {
+    Volume snapshot(String name) throws StorageSystemException {
       now = now.plusSeconds(60);
       apply(new Change.CreateSnapshot(volume("v").uuid(), name, null, true, true, new TreeSet<>()));
       return volume(name);
@@ -129,13 +129,13 @@ class CopiesBetweenPoolsTest {
     here.apply(new Change.CreateVolume(here.pool(), "v", 12 * MIB, new TreeSet<>()));
   }
 
-  private Copied copy(Volume snapshot, ProgressMonitor progress) throws StorageFailure {
+  private CopyResult copy(Volume snapshot, ProgressMonitor progress) throws StorageSystemException {
     return new SnapshotCopier(
             here.system,
             there.system,
-            (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
+            (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()))
         .copy(
-            new CopyRequest(
+            new SnapshotCopyRequest(
                 snapshot.uuid(), there.pool(), snapshot.name(), new TreeSet<>(), "copies"),
             progress);
   }
@@ -171,7 +171,7 @@ class CopiesBetweenPoolsTest {
         assertThat(copy.sizeBytes()).isEqualTo(each.sizeBytes());
         assertThat(copy.data()).isEqualTo(each.data()); // what was trimmed takes no space there
         assertThat(copy.origin()).isEqualTo(here.volume("v").uuid());
-        assertThat(OwnTags.isArriving(copy.tags())).isFalse();
+        assertThat(VolumeTags.isIncompleteCopy(copy.tags())).isFalse();
       }
       assertThat(copy(snapshot, ProgressMonitor.none()).unchanged()).isTrue();
     }
@@ -217,7 +217,7 @@ class CopiesBetweenPoolsTest {
 
     var begun = there.volume("second");
     assertThat(begun.isSnapshot()).isFalse();
-    assertThat(OwnTags.arrivingOnIn(begun.tags())).contains(here.volume("first").uuid());
+    assertThat(VolumeTags.copyBaseIn(begun.tags())).contains(here.volume("first").uuid());
     assertThat(there.content("first")).isEqualTo(here.content("first"));
 
     var copied = copy(second, ProgressMonitor.none());
@@ -237,7 +237,7 @@ class CopiesBetweenPoolsTest {
     assertThatThrownBy(() -> there.apply(new Change.Purge(uuid))).isInstanceOf(Refused.class);
     there.apply(new Change.Trash(uuid, Duration.ZERO));
     there.apply(new Change.Purge(uuid));
-    assertThat(there.system.outline().volume(uuid)).isEmpty();
+    assertThat(there.system.basicInventory().volume(uuid)).isEmpty();
   }
 
   /// The unwritten part of a new block would expose deleted data.
@@ -255,7 +255,7 @@ class CopiesBetweenPoolsTest {
 
   @Test
   void onlyWhatArrivesIsWrittenToAndItCanBeGivenUp() throws Exception {
-    var all = List.of(new Extent(0, MIB));
+    var all = List.of(new VolumeRange(0, MIB));
     assertThatThrownBy(() -> here.system.open(here.volume("v").uuid(), all, true))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("not an incomplete copy");
@@ -275,11 +275,11 @@ class CopiesBetweenPoolsTest {
       // The agent polls the pool concurrently, and its files can be open only once.
       assertThat(there.volume("c").data().usedBytes()).isEqualTo(BLOCK);
       assertThatThrownBy(() -> there.apply(new Change.CompleteCopy(uuid)))
-          .isInstanceOf(StorageFailure.Busy.class);
-      parts.empty();
+          .isInstanceOf(StorageSystemException.Busy.class);
+      parts.zero();
     }
     assertThat(there.volume("c").data().usedBytes()).isZero();
     there.apply(new Change.Purge(uuid));
-    assertThat(there.system.outline().volume(uuid)).isEmpty();
+    assertThat(there.system.basicInventory().volume(uuid)).isEmpty();
   }
 }

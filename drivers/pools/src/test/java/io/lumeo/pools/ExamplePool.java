@@ -2,10 +2,10 @@ package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -169,26 +169,26 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     return List.of("--dir", "/srv/pool");
   }
 
-  Outcome apply(Change change) throws StorageFailure {
+  PlanOutcome apply(Change change) throws StorageSystemException {
     return apply(system.plan(change));
   }
 
-  Outcome apply(Plan plan) throws StorageFailure {
+  PlanOutcome apply(Plan plan) throws StorageSystemException {
     return system.apply(plan, ProgressMonitor.none());
   }
 
-  Volume volume(String name) throws StorageFailure {
+  Volume volume(String name) throws StorageSystemException {
     return system
         .inventory()
         .volume("pool/" + name)
         .orElseThrow(() -> new AssertionError("no volume " + name));
   }
 
-  boolean has(String name) throws StorageFailure {
+  boolean has(String name) throws StorageSystemException {
     return system.inventory().volume("pool/" + name).isPresent();
   }
 
-  String uuid(String name) throws StorageFailure {
+  String uuid(String name) throws StorageSystemException {
     return volume(name).uuid();
   }
 
@@ -197,19 +197,19 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   }
 
   /// A volume that Lumeo made.
-  String made(String name) throws StorageFailure {
+  String made(String name) throws StorageSystemException {
     apply(new Change.CreateVolume(pool(), name, MIB, tags()));
     return uuid(name);
   }
 
   /// A volume that a person made.
-  String foreign(String name) throws IOException, StorageFailure {
+  String foreign(String name) throws IOException, StorageSystemException {
     volumes.createVolume(name, MIB, Set.of(), null, null);
     return uuid(name);
   }
 
   /// A snapshot that Lumeo made.
-  String snapshot(String origin, String name) throws StorageFailure {
+  String snapshot(String origin, String name) throws StorageSystemException {
     apply(new Change.CreateSnapshot(uuid(origin), name, null, true, true, tags()));
     return uuid(name);
   }

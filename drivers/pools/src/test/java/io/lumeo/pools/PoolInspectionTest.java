@@ -8,17 +8,17 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.ExamplePool.Killed;
 import io.lumeo.pools.ExamplePool.Trouble;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the inspection of a snapshot through a temporary clone.
 class PoolInspectionTest {
-  private static final Inspection SOUND =
-      new Inspection(List.of(new Finding("look", true, "")), List.of());
+  private static final InspectionReport SOUND =
+      new InspectionReport(List.of(new CheckOutcome("look", true, "")), List.of());
 
   @TempDir Path directory;
 
@@ -52,15 +52,15 @@ class PoolInspectionTest {
     private boolean fails;
 
     @Override
-    public Inspection inspect(
+    public InspectionReport inspect(
         String inspection, BlockDevice device, InspectionRequest wanted, ProgressMonitor progress)
-        throws StorageFailure, IOException {
-      assertThat(another().unfinished()).as("others see that somebody is at it").isEmpty();
+        throws StorageSystemException, IOException {
+      assertThat(another().unfinishedPlans()).as("others see that somebody is at it").isEmpty();
       if (fails) {
         throw new CommandFailed("nbdfuse is not there");
       }
       assertThat(another().inventory().volumes())
-          .anyMatch(it -> it.tags().containsAll(List.of(OwnTags.VERIFY, OwnTags.CLONE)));
+          .anyMatch(it -> it.tags().containsAll(List.of(VolumeTags.VERIFY, VolumeTags.CLONE)));
       var first = new byte[1];
       device.read(0, MemorySegment.ofArray(first));
       seen.add((int) first[0]);
@@ -94,7 +94,7 @@ class PoolInspectionTest {
         "pool", pool, host, directory.resolve("state"), () -> ExamplePool.NOW, new Random(seed++));
   }
 
-  private List<String> names() throws StorageFailure {
+  private List<String> names() throws StorageSystemException {
     return system.inventory().volumes().stream().map(Volume::name).toList();
   }
 
@@ -104,7 +104,7 @@ class PoolInspectionTest {
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
-    assertThat(system.unfinished()).isEmpty();
+    assertThat(system.unfinishedPlans()).isEmpty();
   }
 
   @Test
@@ -124,7 +124,7 @@ class PoolInspectionTest {
           .isInstanceOf(StorageException.OutOfSpace.class);
     }
     var clone = new Change.CreateClone(request.snapshot(), "c", true, ExamplePool.tags());
-    assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageFailure.OutOfSpace.class);
+    assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageSystemException.OutOfSpace.class);
 
     assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(SOUND);
     assertThat(host.seen).containsExactly(5);
@@ -152,16 +152,16 @@ class PoolInspectionTest {
     assertThat(names()).hasSize(3);
 
     var restarted = another();
-    assertThat(restarted.unfinished(restarted.inventory()))
+    assertThat(restarted.unfinishedPlans(restarted.inventory()))
         .hasSize(1)
         .allMatch(left -> left.plan().change() instanceof Change.Purge);
-    for (var left : restarted.unfinished()) {
-      restarted.finish(left, ProgressMonitor.none());
+    for (var left : restarted.unfinishedPlans()) {
+      restarted.resume(left, ProgressMonitor.none());
     }
     assertThat(host.taken).hasSize(1);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
-    assertThat(restarted.unfinished()).isEmpty();
-    assertThat(restarted.unfinished(restarted.inventory())).isEmpty();
+    assertThat(restarted.unfinishedPlans()).isEmpty();
+    assertThat(restarted.unfinishedPlans(restarted.inventory())).isEmpty();
   }
 
   @Test
@@ -169,8 +169,8 @@ class PoolInspectionTest {
     pool.troubleAt(1, Trouble.DIES_BEFORE);
     assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
     pool.noMoreTrouble();
-    var left = another().unfinished().getLast();
-    assertThat(another().finish(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
-    assertThat(another().finish(left, ProgressMonitor.none()).result()).isEqualTo(Result.UNCHANGED);
+    var left = another().unfinishedPlans().getLast();
+    assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.UNCHANGED);
   }
 }

@@ -8,15 +8,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.ExamplePool.Killed;
 import io.lumeo.pools.ExamplePool.Trouble;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Partial;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unreachable;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.PartiallyApplied;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.testing.RecordSamples;
@@ -42,7 +42,7 @@ class PoolPlansUnderTroubleTest {
 
   @FunctionalInterface
   interface Wanted {
-    Change in(ExamplePool pool) throws StorageFailure;
+    Change in(ExamplePool pool) throws StorageSystemException;
   }
 
   /// A change of a pool with the volume `v`, its snapshot `s` and, in the trash, the volume `old`.
@@ -62,7 +62,7 @@ class PoolPlansUnderTroubleTest {
         new Scenario("clone", pool -> new Change.CreateClone(pool.uuid("s"), "new", true, tags())),
         new Scenario(
             "extend",
-            pool -> new Change.ExtendVolume(pool.uuid("v"), 4 * MIB, WithFileSystem.LEAVE)),
+            pool -> new Change.ExtendVolume(pool.uuid("v"), 4 * MIB, FileSystemResize.LEAVE)),
         new Scenario("extend data", pool -> new Change.ExtendPoolData(pool.pool(), 32 * MIB)),
         new Scenario(
             "extend metadata", pool -> new Change.ExtendPoolMetadata(pool.pool(), 4 * MIB)),
@@ -77,8 +77,8 @@ class PoolPlansUnderTroubleTest {
         new Scenario(
             "extends itself",
             pool ->
-                new Change.SetSelfExtension(
-                    pool.pool(), new SelfExtension(75, 25, true, 64 * MIB))),
+                new Change.SetAutoExtend(
+                    pool.pool(), new AutoExtendRule(75, 25, true, 64 * MIB))),
         new Scenario("rename", pool -> new Change.Rename(pool.uuid("v"), "new")),
         new Scenario("tags", pool -> new Change.SetTags(pool.uuid("v"), tags("a", "b"), tags())),
         new Scenario("trash", pool -> new Change.Trash(pool.uuid("s"), Duration.ofDays(1))),
@@ -109,21 +109,21 @@ class PoolPlansUnderTroubleTest {
   }
 
   /// A complete replicated snapshot.
-  private static String arrived(ExamplePool pool, String name) throws StorageFailure {
+  private static String arrived(ExamplePool pool, String name) throws StorageSystemException {
     pool.apply(copy(pool, name, null));
     pool.apply(new Change.CompleteCopy(pool.uuid(name)));
     return pool.uuid(name);
   }
 
-  private static String old(ExamplePool pool) throws StorageFailure {
+  private static String old(ExamplePool pool) throws StorageSystemException {
     return pool.system.inventory().volumes().stream()
-        .filter(volume -> OwnTags.trashedNameIn(volume.tags()).isPresent())
+        .filter(volume -> VolumeTags.trashedNameIn(volume.tags()).isPresent())
         .findFirst()
         .orElseThrow()
         .uuid();
   }
 
-  private ExamplePool pool() throws IOException, StorageFailure {
+  private ExamplePool pool() throws IOException, StorageSystemException {
     var pool = new ExamplePool(directory.resolve("pool" + pools++));
     pool.made("v");
     pool.write("v", 1);
@@ -145,7 +145,7 @@ class PoolPlansUnderTroubleTest {
       seen.add(
           "%s %s %d of %s %s holds %d"
               .formatted(
-                  volume.name().replace(new PlanId(plan.id()).brief(), "PLAN"),
+                  volume.name().replace(new PlanId(plan.id()).shortId(), "PLAN"),
                   volume.kind(),
                   volume.sizeBytes(),
                   volume.origin(),
@@ -167,7 +167,7 @@ class PoolPlansUnderTroubleTest {
       var plan = pool.system.plan(scenario.wanted().in(pool));
       var before = look(pool, plan);
       assertThat(pool.apply(plan).result()).isEqualTo(Result.DONE);
-      assertThat(pool.system.unfinished()).isEmpty();
+      assertThat(pool.system.unfinishedPlans()).isEmpty();
       assertThat(look(pool, plan)).isNotEqualTo(before);
       return look(pool, plan);
     }
@@ -191,7 +191,7 @@ class PoolPlansUnderTroubleTest {
         }
         trial.run(pool, plan, before, after);
         assertThat(pool.metTrouble()).isTrue();
-        assertThat(pool.another().unfinished()).isEmpty();
+        assertThat(pool.another().unfinishedPlans()).isEmpty();
       }
     }
   }
@@ -208,7 +208,7 @@ class PoolPlansUnderTroubleTest {
                 assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
                 assertThat(look(pool, plan)).as("nobody cleans up").isNotNull();
                 var restarted = pool.another();
-                var left = restarted.unfinished();
+                var left = restarted.unfinishedPlans();
                 if (plan.steps().size() == 1) {
                   assertThat(look(pool, plan))
                       .isEqualTo(kill == Trouble.DIES_AFTER ? after : before);
@@ -216,11 +216,11 @@ class PoolPlansUnderTroubleTest {
                 }
                 assertThat(left).hasSize(1);
                 assertThat(left.getFirst().plan()).isEqualTo(plan);
-                var outcome = restarted.finish(left.getFirst(), ProgressMonitor.none());
+                var outcome = restarted.resume(left.getFirst(), ProgressMonitor.none());
                 assertThat(outcome.plan()).isEqualTo(plan.id());
                 assertThat(look(pool, plan))
                     .isEqualTo(outcome.result() == Result.DONE ? after : before);
-                assertThat(restarted.finish(left.getFirst(), ProgressMonitor.none()).result())
+                assertThat(restarted.resume(left.getFirst(), ProgressMonitor.none()).result())
                     .isEqualTo(Result.UNCHANGED);
               });
       assertThat(tried).isPositive();
@@ -235,13 +235,13 @@ class PoolPlansUnderTroubleTest {
         Trouble.FAILS,
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan))
-              .isInstanceOf(StorageFailure.class)
+              .isInstanceOf(StorageSystemException.class)
               .hasMessageContaining("not today");
-          var left = pool.system.unfinished();
+          var left = pool.system.unfinishedPlans();
           if (left.isEmpty()) {
             assertThat(look(pool, plan)).isEqualTo(before);
           } else {
-            pool.system.finish(left.getFirst(), ProgressMonitor.none());
+            pool.system.resume(left.getFirst(), ProgressMonitor.none());
             assertThat(look(pool, plan)).isEqualTo(after);
           }
         });
@@ -274,12 +274,12 @@ class PoolPlansUnderTroubleTest {
             pool.noMoreTrouble();
             return;
           }
-          var left = pool.system.unfinished();
+          var left = pool.system.unfinishedPlans();
           assertThat(left).hasSize(1);
-          assertThatThrownBy(() -> pool.system.finish(left.getFirst(), ProgressMonitor.none()))
+          assertThatThrownBy(() -> pool.system.resume(left.getFirst(), ProgressMonitor.none()))
               .isInstanceOf(Unreachable.class);
           pool.noMoreTrouble();
-          var outcome = pool.system.finish(left.getFirst(), ProgressMonitor.none());
+          var outcome = pool.system.resume(left.getFirst(), ProgressMonitor.none());
           assertThat(look(pool, plan)).isEqualTo(outcome.result() == Result.DONE ? after : before);
         });
   }
@@ -293,14 +293,14 @@ class PoolPlansUnderTroubleTest {
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
           var restarted = pool.another();
-          var left = restarted.unfinished().getFirst();
+          var left = restarted.unfinishedPlans().getFirst();
           try {
             var outcome = restarted.undo(left, ProgressMonitor.none());
             assertThat(outcome.result()).isEqualTo(Result.UNDONE);
             assertThat(look(pool, plan)).isEqualTo(before);
           } catch (Refused nothingUndoesIt) {
             assertThat(nothingUndoesIt).hasMessageContaining("finish the plan");
-            restarted.finish(left, ProgressMonitor.none());
+            restarted.resume(left, ProgressMonitor.none());
             assertThat(look(pool, plan)).isEqualTo(after);
           }
         });
@@ -315,7 +315,7 @@ class PoolPlansUnderTroubleTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.volumes.delete("s", io.lumeo.thin.PoolProgressMonitor.NONE);
       var restarted = pool.another();
-      var outcome = restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none());
+      var outcome = restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);
       assertThat(pool.has("before")).isFalse();
       assertThat(pool.read("v")).isEqualTo(2);
@@ -331,7 +331,7 @@ class PoolPlansUnderTroubleTest {
       pool.volumes.rename("s", "wanted");
       pool.foreign("s");
       var restarted = pool.another();
-      assertThatThrownBy(() -> restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none()))
+      assertThatThrownBy(() -> restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none()))
           .hasMessageContaining("'s' was renamed to 'wanted'");
       assertThat(pool.has("s")).isTrue();
     }
@@ -345,7 +345,7 @@ class PoolPlansUnderTroubleTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.write("v", 9); // by a client, before anybody looks for unfinished plans
       var restarted = pool.another();
-      var outcome = restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none());
+      var outcome = restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.DONE);
       assertThat(pool.read("v")).isEqualTo(9);
     }
@@ -358,9 +358,9 @@ class PoolPlansUnderTroubleTest {
       var plan = pool.system.plan(change);
       pool.troubleAt(1, Trouble.FAILS);
       assertThatThrownBy(() -> pool.apply(plan))
-          .isInstanceOf(Partial.class)
+          .isInstanceOf(PartiallyApplied.class)
           .hasMessageContaining("is partially applied");
-      assertThat(pool.system.unfinished().getFirst().stepsDone()).isEqualTo(1);
+      assertThat(pool.system.unfinishedPlans().getFirst().stepsDone()).isEqualTo(1);
     }
   }
 
@@ -370,7 +370,7 @@ class PoolPlansUnderTroubleTest {
       var plan = pool.system.plan(new Change.Trim(pool.uuid("v")));
       pool.troubleAt(0, Trouble.DIES_AFTER);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
-      assertThat(pool.another().unfinished()).isEmpty();
+      assertThat(pool.another().unfinishedPlans()).isEmpty();
     }
   }
 

@@ -8,31 +8,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.ChangeRemedies;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.ChangeRemedyConverter;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.DataLoss;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.DataLossWarning;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.thin.DiscardMode;
@@ -75,7 +75,7 @@ class PoolSystemTest {
     pool.close();
   }
 
-  private void assertRefused(Change change, Class<? extends StorageFailure> type, String words) {
+  private void assertRefused(Change change, Class<? extends StorageSystemException> type, String words) {
     assertThatThrownBy(() -> pool.system.plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(words)
@@ -99,20 +99,20 @@ class PoolSystemTest {
     assertThat(inventory.takenAt()).isEqualTo(NOW);
     assertThat(seen.traits().label()).isEqualTo("lumeo-pool");
     assertThat(seen.uuid()).isEqualTo(pool.pool());
-    assertThat(seen.data()).isEqualTo(new Usage(16 * MIB, BLOCK));
+    assertThat(seen.data()).isEqualTo(new SpaceUsage(16 * MIB, BLOCK));
     assertThat(seen.metadata()).isNotNull();
     assertThat(seen.metadata().sizeBytes()).isEqualTo(2 * MIB);
     assertThat(seen.unitBytes()).isEqualTo(BLOCK);
-    assertThat(seen.health()).isEqualTo(Health.ok());
-    assertThat(seen.can(Capability.EXTEND_DATA)).isTrue();
-    assertThat(seen.selfExtension()).isNull();
+    assertThat(seen.health()).isEqualTo(HealthStatus.ok());
+    assertThat(seen.supports(StorageCapability.EXTEND_DATA)).isTrue();
+    assertThat(seen.autoExtend()).isNull();
 
     var volume = pool.volume("v");
     assertThat(volume.kind()).isEqualTo(Volume.Kind.THIN);
-    assertThat(volume.data()).isEqualTo(new Usage(MIB, BLOCK));
+    assertThat(volume.data()).isEqualTo(new SpaceUsage(MIB, BLOCK));
     assertThat(volume.pool()).isEqualTo(seen.uuid());
-    assertThat(volume.can(Capability.TRASH)).isTrue();
-    assertThat(volume.can(Capability.EXTEND_ONLINE)).isTrue();
+    assertThat(volume.supports(StorageCapability.TRASH)).isTrue();
+    assertThat(volume.supports(StorageCapability.EXTEND_ONLINE)).isTrue();
     assertThat(volume.readOnly()).isFalse();
 
     var snapshot = pool.volume("s");
@@ -122,7 +122,7 @@ class PoolSystemTest {
     assertThat(snapshot.readOnly()).isTrue();
     assertThat(snapshot.capabilities())
         .containsExactlyInAnyOrder(
-            Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.ROLL_BACK, Capability.TRASH);
+            StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.ROLL_BACK, StorageCapability.TRASH);
     assertThat(inventory.snapshotsOf(volume.uuid())).containsExactly(snapshot);
   }
 
@@ -133,10 +133,10 @@ class PoolSystemTest {
     var samples = pool.system.usage();
     assertThat(samples).hasSize(2);
     assertThat(samples.getFirst().uuid()).isEqualTo(pool.pool());
-    assertThat(samples.getFirst().data()).isEqualTo(new Usage(16 * MIB, BLOCK));
+    assertThat(samples.getFirst().data()).isEqualTo(new SpaceUsage(16 * MIB, BLOCK));
     assertThat(samples.getFirst().metadata()).isNotNull();
     assertThat(samples.getLast().uuid()).isEqualTo(uuid);
-    assertThat(samples.getLast().data()).isEqualTo(new Usage(MIB, BLOCK));
+    assertThat(samples.getLast().data()).isEqualTo(new SpaceUsage(MIB, BLOCK));
     assertThat(samples.getLast().metadata()).isNull();
   }
 
@@ -182,7 +182,7 @@ class PoolSystemTest {
     }
   }
 
-  private long sequence() throws StorageFailure {
+  private long sequence() throws StorageSystemException {
     return pool.system.inventory().pools().getFirst().sequence();
   }
 
@@ -269,7 +269,7 @@ class PoolSystemTest {
     assertThat(outcome.volumes()).containsExactly(made.uuid());
     assertThat(outcome.effects()).first().asString().contains("an empty volume 'v'");
     assertThat(made.sizeBytes()).isEqualTo(MIB + 512);
-    assertThat(made.tags()).contains("b", OwnTags.MANAGED, OwnTags.run(new PlanId(plan.id())));
+    assertThat(made.tags()).contains("b", VolumeTags.MANAGED, VolumeTags.planTag(new PlanId(plan.id())));
   }
 
   @Test
@@ -277,12 +277,12 @@ class PoolSystemTest {
     var origin = pool.foreign("v");
     pool.write("v", 1);
     // Policy tags already mark a snapshot as managed by Lumeo.
-    var plan = pool.system.plan(snapshot(origin, "s", OwnTags.MANAGED, "lumeo.policy=daily"));
+    var plan = pool.system.plan(snapshot(origin, "s", VolumeTags.MANAGED, "lumeo.policy=daily"));
     pool.apply(plan);
     pool.write("v", 2);
     assertThat(pool.read("s")).isEqualTo(1);
     assertThat(pool.volume("s").tags())
-        .contains(OwnTags.MANAGED, "lumeo.policy=daily", OwnTags.origin(origin));
+        .contains(VolumeTags.MANAGED, "lumeo.policy=daily", VolumeTags.origin(origin));
   }
 
   @Test
@@ -301,7 +301,7 @@ class PoolSystemTest {
   @Test
   void snapshotsAndClonesInheritTheSectorSize() throws Exception {
     pool.foreign("v");
-    var tags = tags(OwnTags.sectorSize(4096));
+    var tags = tags(VolumeTags.sectorSize(4096));
     pool.apply(
         pool.system.plan(new Change.CreateClone(pool.volume("v").uuid(), "tagged", true, tags)));
     pool.apply(
@@ -321,7 +321,7 @@ class PoolSystemTest {
     var clone = pool.volume("c");
     assertThat(clone.kind()).isEqualTo(Volume.Kind.THIN);
     assertThat(clone.origin()).isEqualTo(snapshot);
-    assertThat(clone.tags()).contains("x", OwnTags.CLONE);
+    assertThat(clone.tags()).contains("x", VolumeTags.CLONE);
   }
 
   @Test
@@ -335,9 +335,9 @@ class PoolSystemTest {
     assertRefused(snapshot(v, "s", "a b"), Refused.class, "invalid tag");
     assertRefused(snapshot(v, "s", "lumeo.run=x"), Refused.class, "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(OwnTags.MANAGED), tags()), Refused.class, "reserved by Lumeo");
+        new Change.SetTags(v, tags(VolumeTags.MANAGED), tags()), Refused.class, "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(), tags(OwnTags.origin("u"))), Refused.class, "reserved by Lumeo");
+        new Change.SetTags(v, tags(), tags(VolumeTags.origin("u"))), Refused.class, "reserved by Lumeo");
     assertRefused(
         new Change.CreateVolume(pool.pool(), "w", 0, tags()),
         InvalidArgument.class,
@@ -356,7 +356,7 @@ class PoolSystemTest {
           .isInstanceOf(IOException.class);
     }
     var health = pool.system.inventory().pools().getFirst().health();
-    assertThat(health.state()).isEqualTo(Health.State.OUT_OF_SPACE);
+    assertThat(health.state()).isEqualTo(HealthStatus.State.OUT_OF_SPACE);
     assertThatThrownBy(() -> pool.system.plan(snapshot(v, "s")))
         .isInstanceOfSatisfying(
             OutOfSpace.class, failure -> assertThat(failure.missingBytes()).isEqualTo(BLOCK))
@@ -371,20 +371,20 @@ class PoolSystemTest {
   @Test
   void anExtensionNeverShrinks() throws Exception {
     var v = pool.foreign("v");
-    var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.GROW_IF_SEEN));
+    var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.GROW_IF_DETECTED));
     pool.apply(plan);
     assertThat(pool.volume("v").sizeBytes()).isEqualTo(2 * MIB);
-    var again = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.LEAVE));
+    var again = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.LEAVE));
     assertThat(again.isEmpty()).isTrue();
     assertThat(pool.apply(again).result()).isEqualTo(Result.UNCHANGED);
     assertRefused(
-        new Change.ExtendVolume(v, MIB, WithFileSystem.LEAVE), Refused.class, "cannot shrink");
+        new Change.ExtendVolume(v, MIB, FileSystemResize.LEAVE), Refused.class, "cannot shrink");
     assertRefused(
-        new Change.ExtendVolume(v, 4 * MIB, WithFileSystem.GROW),
+        new Change.ExtendVolume(v, 4 * MIB, FileSystemResize.GROW),
         Unsupported.class,
         "cannot resize file systems");
     assertRefused(
-        new Change.ExtendVolume(pool.snapshot("v", "s"), 4 * MIB, WithFileSystem.LEAVE),
+        new Change.ExtendVolume(pool.snapshot("v", "s"), 4 * MIB, FileSystemResize.LEAVE),
         Refused.class,
         "'s' is a snapshot");
   }
@@ -417,24 +417,24 @@ class PoolSystemTest {
 
   @Test
   void thePoolCanBeLetToExtendItself() throws Exception {
-    var rule = new SelfExtension(75, 25, true, 64 * MIB);
-    var plan = pool.system.plan(new Change.SetSelfExtension(pool.pool(), rule));
+    var rule = new AutoExtendRule(75, 25, true, 64 * MIB);
+    var plan = pool.system.plan(new Change.SetAutoExtend(pool.pool(), rule));
     pool.apply(plan);
-    assertThat(pool.system.inventory().pools().getFirst().selfExtension()).isEqualTo(rule);
-    assertThat(pool.system.plan(new Change.SetSelfExtension(pool.pool(), rule)).isEmpty()).isTrue();
-    pool.apply(new Change.SetSelfExtension(pool.pool(), null));
-    assertThat(pool.system.inventory().pools().getFirst().selfExtension()).isNull();
-    assertThat(pool.system.plan(new Change.SetSelfExtension(pool.pool(), null)).isEmpty()).isTrue();
+    assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isEqualTo(rule);
+    assertThat(pool.system.plan(new Change.SetAutoExtend(pool.pool(), rule)).isEmpty()).isTrue();
+    pool.apply(new Change.SetAutoExtend(pool.pool(), null));
+    assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isNull();
+    assertThat(pool.system.plan(new Change.SetAutoExtend(pool.pool(), null)).isEmpty()).isTrue();
     assertRefused(
-        new Change.SetSelfExtension(pool.pool(), new SelfExtension(75, 25, true, null)),
+        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, null)),
         Refused.class,
         "requires a maximum");
     assertRefused(
-        new Change.SetSelfExtension(pool.pool(), new SelfExtension(75, 25, true, MIB)),
+        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, MIB)),
         Refused.class,
         "use a larger maximum");
     assertRefused(
-        new Change.SetSelfExtension(pool.pool(), new SelfExtension(100, 25, true, 64 * MIB)),
+        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(100, 25, true, 64 * MIB)),
         Refused.class,
         "invalid threshold");
   }
@@ -518,7 +518,7 @@ class PoolSystemTest {
     pool.apply(plan);
     assertThat(pool.volumes.options().discard()).isEqualTo(DiscardMode.NO_PASSDOWN);
     pool.apply(new Change.SetDiscards(pool.pool(), "ignore"));
-    assertThat(pool.system.inventory().pools().getFirst().can(Capability.TRIM)).isFalse();
+    assertThat(pool.system.inventory().pools().getFirst().supports(StorageCapability.TRIM)).isFalse();
     assertThat(pool.system.plan(new Change.SetDiscards(pool.pool(), "ignore")).isEmpty()).isTrue();
     pool.apply(new Change.SetDiscards(pool.pool(), "passdown"));
     assertRefused(
@@ -563,14 +563,14 @@ class PoolSystemTest {
     var plan = pool.system.plan(new Change.Trash(s, Duration.ofDays(7)));
     pool.apply(plan);
     assertThat(pool.has("s")).isFalse();
-    var name = "lumeo-trash-" + new PlanId(plan.id()).brief() + "-s";
+    var name = "lumeo-trash-" + new PlanId(plan.id()).shortId() + "-s";
     assertThat(pool.uuid(name)).isEqualTo(s);
-    assertThat(OwnTags.trashedUntilIn(pool.volume(name).tags()))
+    assertThat(VolumeTags.trashedUntilIn(pool.volume(name).tags()))
         .contains(NOW.plus(Duration.ofDays(7)));
     assertThat(pool.system.plan(new Change.Trash(s, Duration.ofDays(8))).isEmpty()).isTrue();
     pool.apply(new Change.RestoreFromTrash(s));
     assertThat(pool.read("s")).isEqualTo(1);
-    assertThat(pool.volume("s").tags()).noneMatch(OwnTags::isOfTrash);
+    assertThat(pool.volume("s").tags()).noneMatch(VolumeTags::isTrashTag);
     assertRefused(new Change.RestoreFromTrash(s), Refused.class, "is not in the trash");
   }
 
@@ -592,9 +592,9 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(v, Duration.ofDays(7)));
     var seen = pool.system.inventory();
     var advice =
-        new Advisor(seen, pool.system::preview, List.of()).makeRoom(seen.pools().getFirst());
+        new RemedyAdvisor(seen, pool.system::preview, List.of()).freeSpace(seen.pools().getFirst());
     pool.apply(new Change.RestoreFromTrash(v));
-    assertRefused(ChangeRemedies.change(advice.getLast()), Refused.class, "no longer in the trash");
+    assertRefused(ChangeRemedyConverter.toChange(advice.getLast()), Refused.class, "no longer in the trash");
   }
 
   @Test
@@ -613,9 +613,9 @@ class PoolSystemTest {
   void whatIsInTheTrashUnderItsOwnNameComesBackToo() throws Exception {
     pool.foreign("v");
     var s = pool.snapshot("v", "s");
-    pool.volumes.setTags("s", Set.of(OwnTags.MANAGED, OwnTags.trash("s"), OwnTags.trashUntil(NOW)));
+    pool.volumes.setTags("s", Set.of(VolumeTags.MANAGED, VolumeTags.trash("s"), VolumeTags.trashUntil(NOW)));
     pool.apply(new Change.RestoreFromTrash(s));
-    assertThat(pool.volume("s").tags()).containsExactly(OwnTags.MANAGED);
+    assertThat(pool.volume("s").tags()).containsExactly(VolumeTags.MANAGED);
   }
 
   @Test
@@ -667,7 +667,7 @@ class PoolSystemTest {
     var made = pool.made("made");
     pool.apply(new Change.Trash(made, Duration.ZERO));
     var name = pool.volumes.list().getFirst().name();
-    pool.volumes.setTags(name, Set.of(OwnTags.MANAGED, OwnTags.trash("made")));
+    pool.volumes.setTags(name, Set.of(VolumeTags.MANAGED, VolumeTags.trash("made")));
     assertRefused(new Change.Purge(made), Refused.class, "the trash expiry of");
   }
 
@@ -731,10 +731,10 @@ class PoolSystemTest {
   void aVolumeShrinksOnlyFromTheSizeThatWasShown() throws Exception {
     var v = pool.foreign("v");
     var change = new Change.ShrinkVolume(v, BLOCK);
-    assertThat(DataLoss.of(change, pool.system.inventory())).isPresent();
+    assertThat(DataLossWarning.of(change, pool.system.inventory())).isPresent();
     var plan = pool.system.plan(change);
     pool.volumes.resize("v", 2 * MIB);
-    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(StalePlan.class);
     pool.apply(change);
     assertThat(pool.volume("v").sizeBytes()).isEqualTo(BLOCK);
     assertRefused(new Change.ShrinkVolume(v, MIB), InvalidArgument.class, "extend it instead");
@@ -790,7 +790,7 @@ class PoolSystemTest {
   void aSnapshotListsThePoolOnceAndWritesNoFile() throws Exception {
     pool.volumes.createVolume("v", MIB, Set.of(), null, null);
     var change = snapshot(pool.uuid("v"), "s");
-    pool.apply(pool.system.planFromLastLook(change));
+    pool.apply(pool.system.planFromCachedState(change));
     assertThat(pool.listings).isEqualTo(1);
     assertThat(directory.resolve("state")).doesNotExist();
   }
@@ -824,7 +824,7 @@ class PoolSystemTest {
         };
     pool.apply(snapshot(v, "s"));
     pool.apply(new Change.CreateClone(v, "c", true, tags()));
-    var grown = pool.apply(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.LEAVE));
+    var grown = pool.apply(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.LEAVE));
     assertThat(List.of(pool.read("s"), pool.read("c"))).containsOnly(1);
     assertThat(pool.system.inventory().volume(v).orElseThrow().sizeBytes()).isEqualTo(2 * MIB);
     assertThat(pool.system.inventory().volume(other).orElseThrow().sizeBytes()).isEqualTo(MIB);
@@ -834,9 +834,9 @@ class PoolSystemTest {
   @Test
   void ofTwoExtensionsFromTheSameSizeOneIsRefusedAsStale() throws Exception {
     var v = pool.foreign("v");
-    var plan = pool.system.plan(new Change.ExtendVolume(v, 3 * MIB, WithFileSystem.LEAVE));
+    var plan = pool.system.plan(new Change.ExtendVolume(v, 3 * MIB, FileSystemResize.LEAVE));
     pool.volumes.resize("v", 2 * MIB);
-    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(StalePlan.class);
     pool.meanwhile = () -> pool.volumes.resize("v", 3 * MIB);
     assertThatThrownBy(() -> pool.apply(plan.change()))
         .isInstanceOf(Busy.class)
@@ -855,7 +855,7 @@ class PoolSystemTest {
     }
     assertRefused(
         new Change.RollBack(v, s, true, "before"),
-        StorageFailure.OutOfSpace.class,
+        StorageSystemException.OutOfSpace.class,
         "out of data space");
     assertThat(pool.apply(new Change.RollBack(v, s, true, null)).result()).isEqualTo(Result.DONE);
   }
@@ -884,7 +884,7 @@ class PoolSystemTest {
     assertThat(pool.apply(first).result()).isEqualTo(Result.DONE);
     assertThatThrownBy(() -> pool.apply(same)).isInstanceOf(AlreadyExists.class);
     pool.volumes.setTags("v", Set.of("wanted"));
-    assertThatThrownBy(() -> pool.apply(deletion)).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> pool.apply(deletion)).isInstanceOf(StalePlan.class);
   }
 
   // --- unsupported features
@@ -932,7 +932,7 @@ class PoolSystemTest {
     pool.close();
     var system = system(() -> new OpenPool(readOnly(), Serving.NOBODY));
     var seen = system.inventory().pools().getFirst();
-    assertThat(seen.health().state()).isEqualTo(Health.State.READ_ONLY);
+    assertThat(seen.health().state()).isEqualTo(HealthStatus.State.READ_ONLY);
     assertThat(seen.capabilities()).isEmpty();
     var volume = system.inventory().volumes().getFirst();
     assertThat(volume.capabilities()).isEmpty();
@@ -954,7 +954,7 @@ class PoolSystemTest {
     var plan = pool.system.plan(new Change.RollBack(v, pool.snapshot("v", "old"), true, "s"));
     pool.foreign("other");
     assertThatThrownBy(() -> pool.apply(plan))
-        .isInstanceOf(Moved.class)
+        .isInstanceOf(StalePlan.class)
         .hasMessageContaining("plan again");
     assertThat(pool.has("s")).isFalse();
     assertThatThrownBy(() -> pool.apply(with(plan, "host", plan.id(), plan.steps())))
@@ -982,7 +982,7 @@ class PoolSystemTest {
     var plan = pool.system.plan(snapshot(v, "s"));
     var forged = List.of(new Plan.Step("delete all", List.of("lumeo", "volume"), List.of()));
     assertThatThrownBy(() -> pool.apply(with(plan, "pool", plan.id(), forged)))
-        .isInstanceOf(Moved.class);
+        .isInstanceOf(StalePlan.class);
     // A client does not move the sequence, so the guard has to look again.
     var s = pool.snapshot("v", "s");
     var rollBack = pool.system.plan(new Change.RollBack(v, s, true, null));
@@ -995,7 +995,7 @@ class PoolSystemTest {
     var v = pool.foreign("v");
     var plan = pool.system.plan(new Change.Rename(v, "s"));
     var others =
-        new ChangeLocks(directory.resolve("state/locks/pool")).take(pool.pool(), "the pool");
+        new PoolLockManager(directory.resolve("state/locks/pool")).acquire(pool.pool(), "the pool");
     var waiting = new FutureTask<>(() -> pool.apply(plan));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
@@ -1024,23 +1024,23 @@ class PoolSystemTest {
           }
         };
     assertThatThrownBy(() -> pool.system.apply(plan, stopping))
-        .isInstanceOf(StorageFailure.Cancelled.class);
-    assertThat(pool.system.unfinished()).isEmpty();
+        .isInstanceOf(StorageSystemException.Cancelled.class);
+    assertThat(pool.system.unfinishedPlans()).isEmpty();
     assertThat(pool.has("s")).isFalse();
   }
 
   @Test
   void eachModeOfThePoolIsAHealthOfItsOwn() throws Exception {
     var now = pool.connect().summary();
-    assertThat(health(now, PoolMode.WRITE, false)).isEqualTo(Health.State.OK);
-    assertThat(health(now, PoolMode.WRITE, true)).isEqualTo(Health.State.READ_ONLY);
+    assertThat(health(now, PoolMode.WRITE, false)).isEqualTo(HealthStatus.State.OK);
+    assertThat(health(now, PoolMode.WRITE, true)).isEqualTo(HealthStatus.State.READ_ONLY);
     assertThat(health(now, PoolMode.OUT_OF_METADATA_SPACE, false))
-        .isEqualTo(Health.State.OUT_OF_SPACE);
-    assertThat(health(now, PoolMode.READ_ONLY, false)).isEqualTo(Health.State.READ_ONLY);
-    assertThat(health(now, PoolMode.FAIL, true)).isEqualTo(Health.State.FAILED);
+        .isEqualTo(HealthStatus.State.OUT_OF_SPACE);
+    assertThat(health(now, PoolMode.READ_ONLY, false)).isEqualTo(HealthStatus.State.READ_ONLY);
+    assertThat(health(now, PoolMode.FAIL, true)).isEqualTo(HealthStatus.State.FAILED);
   }
 
-  private static Health.State health(PoolSummary now, PoolMode mode, boolean needsCheck) {
+  private static HealthStatus.State health(PoolSummary now, PoolMode mode, boolean needsCheck) {
     var status =
         new PoolStatus(
             mode,

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.Map;
 
 /// Maps a host's kernel block devices to volumes. The driver supplies it.
@@ -15,7 +15,7 @@ public record BlockDevices(HostCommand command, Reader reader) {
   public interface Reader {
     /// Maps the number of each device, such as `253:7`, to the uuid of its volume or pool.
     ///
-    /// @throws StorageFailure if the devices cannot be listed
-    Map<String, String> read(CommandRunner commands) throws StorageFailure;
+    /// @throws StorageSystemException if the devices cannot be listed
+    Map<String, String> read(CommandRunner commands) throws StorageSystemException;
   }
 }

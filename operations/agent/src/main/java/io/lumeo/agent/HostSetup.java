@@ -5,8 +5,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.RemedyTarget;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,18 +39,18 @@ public record HostSetup(
   }
 
   /// Recommends commands that find this host of a configuration from any shell.
-  public Advisor advisor(Inventory inventory, Configuration configuration) {
+  public RemedyAdvisor advisor(Inventory inventory, Configuration configuration) {
     return advisor(inventory, settings.namedTarget(configuration.commandOptions()));
   }
 
   /// Recommends changes by the system's last inventory.
   ///
   /// @param options by which a command finds this host; one that has a directory is found by that
-  public Advisor advisor(Inventory inventory, List<String> options) {
+  public RemedyAdvisor advisor(Inventory inventory, List<String> options) {
     return advisor(inventory, settings.commandTarget(options));
   }
 
-  private Advisor advisor(Inventory inventory, CommandTarget target) {
-    return new Advisor(inventory, system::preview, target.options()).withShell(target.shell());
+  private RemedyAdvisor advisor(Inventory inventory, RemedyTarget target) {
+    return new RemedyAdvisor(inventory, system::preview, target.options()).withShell(target.shell());
   }
 }

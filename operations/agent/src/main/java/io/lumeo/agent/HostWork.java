@@ -15,8 +15,8 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -145,7 +145,7 @@ final class HostWork {
         publish(look(true), began);
       }
       return isStale;
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       missed(failure.getMessage());
       return true;
     } catch (RuntimeException problem) {
@@ -184,7 +184,7 @@ final class HostWork {
         if (isTimeToSettle() && isFullInventory && settle(seen)) {
           seen = look(true);
         }
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         missed(failure.getMessage());
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
@@ -217,7 +217,7 @@ final class HostWork {
   /// leftovers show only on the host: each new inventory is searched for them.
   ///
   /// @return whether anything was recovered, which makes the inventory stale
-  private boolean settle(Inventory seen) throws StorageFailure, IOException {
+  private boolean settle(Inventory seen) throws StorageSystemException, IOException {
     settledNanos = time.nanos();
     isInDoubt = false;
     var settled = PlanRecovery.Settled.IN_PART;
@@ -232,7 +232,7 @@ final class HostWork {
     return settled != PlanRecovery.Settled.NOTHING;
   }
 
-  private Inventory look(boolean force) throws StorageFailure {
+  private Inventory look(boolean force) throws StorageSystemException {
     var known = inventory;
     var count = applied.get(); // read first, so that a concurrent change triggers another inventory
     if (force || count != appliedAtInventory || known == null || isOld(known)) {
@@ -321,7 +321,7 @@ final class HostWork {
         : Stream.of();
   }
 
-  private Stream<Duration> filling(String uuid, GrowthTarget target, @Nullable Usage use) {
+  private Stream<Duration> filling(String uuid, GrowthTarget target, @Nullable SpaceUsage use) {
     var rate = monitoring.fillBytesPerHour(host.name(), uuid, target).orElse(0);
     return use == null || rate <= 0
         ? Stream.of()
@@ -331,7 +331,7 @@ final class HostWork {
   /// Makes the snapshots that are due, and deletes what is no longer kept.
   ///
   /// @return when the next is due
-  Instant snapshot() throws StorageFailure, IOException, InterruptedException {
+  Instant snapshot() throws StorageSystemException, IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
@@ -345,7 +345,7 @@ final class HostWork {
   /// Verifies and trims what is due.
   ///
   /// @return when the next is due
-  Instant maintain() throws StorageFailure, IOException, InterruptedException {
+  Instant maintain() throws StorageSystemException, IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
@@ -361,7 +361,7 @@ final class HostWork {
   /// Copies missing snapshots to other hosts.
   ///
   /// @return when there is more to copy
-  Instant copy() throws StorageFailure, IOException {
+  Instant copy() throws StorageSystemException, IOException {
     var seen = recent;
     if (!isReady || (seen == null && !isCopied())) {
       return time.instant().plus(SHORTEST_POLL);

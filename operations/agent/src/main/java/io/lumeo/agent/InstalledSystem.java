@@ -1,13 +1,13 @@
 package io.lumeo.agent;
 
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.util.SortedSet;
@@ -17,7 +17,7 @@ import java.util.function.Function;
 /// A storage system scoped to one installation. New objects are tagged with its id. Another
 /// installation's policy `web` appears as `web@` plus that id, so our policies neither count nor
 /// delete its snapshots, nor purge its trash. Untagged objects belong to anyone with the policy.
-final class InstalledSystem extends ForwardingSystem {
+final class InstalledSystem extends ForwardingStorageSystem {
   private final Installation installation;
 
   /// Whether another installation has objects here. Both may run a policy of the same name at the
@@ -35,32 +35,32 @@ final class InstalledSystem extends ForwardingSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     return seen(system.inventory());
   }
 
   @Override
-  public Inventory outline() throws StorageFailure {
-    return seen(system.outline());
+  public Inventory basicInventory() throws StorageSystemException {
+    return seen(system.basicInventory());
   }
 
   @Override
-  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
     var diagnosis = system.diagnose(advisors);
-    return new CheckResult(
+    return new HealthCheckResult(
         seen(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
   }
 
   private Inventory seen(Inventory all) {
     isShared =
         all.volumes().stream()
-            .anyMatch(volume -> OwnTags.otherThan(installation.id(), volume.tags()).isPresent());
+            .anyMatch(volume -> VolumeTags.foreignInstallation(installation.id(), volume.tags()).isPresent());
     return new Inventory(
         all.system(),
         all.takenAt(),
         all.pools(),
         all.volumes().stream()
-            .map(volume -> volume.withTags(OwnTags.seenBy(installation.id(), volume.tags())))
+            .map(volume -> volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags())))
             .toList(),
         all.devices(),
         all.warnings(),
@@ -68,13 +68,13 @@ final class InstalledSystem extends ForwardingSystem {
   }
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     return system.plan(signed(change));
   }
 
   @Override
-  public Plan planFromLastLook(Change change) throws StorageFailure {
-    return system.planFromLastLook(signed(change));
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
+    return system.planFromCachedState(signed(change));
   }
 
   private Change signed(Change change) {
@@ -110,7 +110,7 @@ final class InstalledSystem extends ForwardingSystem {
   }
 
   private Change.CreateSnapshot signedSnapshot(Change.CreateSnapshot c) {
-    var name = isShared && OwnTags.isOfPolicy(c.tags()) ? ownName(c.name()) : c.name();
+    var name = isShared && VolumeTags.hasPolicy(c.tags()) ? ownName(c.name()) : c.name();
     return new Change.CreateSnapshot(
         c.volume(),
         name,
@@ -126,7 +126,7 @@ final class InstalledSystem extends ForwardingSystem {
 
   private SortedSet<String> signed(SortedSet<String> tags) {
     var signed = new TreeSet<>(tags);
-    signed.add(OwnTags.installation(installation.id()));
+    signed.add(VolumeTags.installation(installation.id()));
     return signed;
   }
 }

@@ -5,7 +5,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /// minutes, so listings show the cached values. It is one file per pool in the state directory, so
 /// that a listing need not open the database.
 ///
-/// @param endingBytes see [SnapshotSpace#endingBytes]; only the agent computes them, for forecasts
+/// @param endingBytes see [SnapshotSpace#oldestFirstBytes]; only the agent computes them, for forecasts
 public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingBytes) {
   private static final long MOST_BYTES = 64 << 20;
 
@@ -65,7 +65,7 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
     var spaces = new HashMap<String, SnapshotSpace>();
     var trash =
         inventory.volumes().stream()
-            .filter(NameResolver::isTrashed)
+            .filter(VolumeNameResolver::isTrashed)
             .map(Volume::uuid)
             .collect(Collectors.toSet());
     for (var pool : inventory.pools()) {

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.process.Heartbeat;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +35,7 @@ final class WorkLoop implements Runnable {
   @FunctionalInterface
   interface Round {
     /// Runs the round and returns when the next is due.
-    Instant perform() throws StorageFailure, IOException, InterruptedException;
+    Instant perform() throws StorageSystemException, IOException, InterruptedException;
   }
 
   /// @param timeout how long a round may take beside the commands that it waits for

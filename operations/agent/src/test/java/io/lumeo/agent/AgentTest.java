@@ -22,7 +22,7 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
@@ -411,10 +411,10 @@ class AgentTest {
   void whatAnAgentBeforeItLeftIsSettledBeforeAnythingElse() throws Exception {
     var raw = system("one").thickVolume("vg0", "raw", GIB);
     var plan =
-        system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.WithFileSystem.GROW));
+        system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.FileSystemResize.GROW));
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
     assertThatThrownBy(() -> system("one").apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Partial.class);
+        .isInstanceOf(StorageSystemException.PartiallyApplied.class);
     system("one").reliable();
     start();
     await().until(() -> !records("plan.finish").isEmpty());

@@ -4,7 +4,7 @@ import io.lumeo.agent.process.ClockWatch;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.GrowthTarget;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,7 +62,7 @@ final class Caretaker {
         List.<WorkLoop.Round>of(work::watch, work::snapshot, work::maintain, work::copy)) {
       try {
         loop.perform();
-      } catch (StorageFailure | RuntimeException failure) {
+      } catch (StorageSystemException | RuntimeException failure) {
         failed.add(failure);
       }
     }

@@ -11,8 +11,8 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,12 +151,12 @@ class HangingRoundTest {
     }
   }
 
-  private void noLockIsLeft() throws IOException, StorageFailure {
+  private void noLockIsLeft() throws IOException, StorageSystemException {
     var locks = directory.resolve("state/locks/one");
     try (var files = Files.list(locks)) {
       for (var file : files.toList()) {
         var name = String.valueOf(file.getFileName());
-        new ChangeLocks(locks).take(name.substring(0, name.lastIndexOf('.')), "it").close();
+        new PoolLockManager(locks).acquire(name.substring(0, name.lastIndexOf('.')), "it").close();
       }
     }
   }

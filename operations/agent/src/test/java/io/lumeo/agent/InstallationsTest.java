@@ -6,7 +6,7 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.state.Database;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,8 +93,8 @@ class InstallationsTest {
             "nightly", "nightly", "nightly", "nightly@" + there.installation.id());
     assertThat(there.owners()).containsOnlyOnce("nightly").hasSize(4);
     assertThat(host.shape())
-        .contains(OwnTags.installation(here.installation.id()))
-        .contains(OwnTags.installation(there.installation.id()));
+        .contains(VolumeTags.installation(here.installation.id()))
+        .contains(VolumeTags.installation(there.installation.id()));
   }
 
   @Test

@@ -14,7 +14,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.Database;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -201,17 +201,17 @@ class SmallPartsTest {
 
   @Test
   void anUpshotSaysWhatCameOfIt() {
-    assertThat(done(Outcome.Result.DONE, List.of("a", "b")).words()).isEqualTo("a; b");
-    assertThat(done(Outcome.Result.DONE, List.of()).words()).isEqualTo("done");
-    assertThat(done(Outcome.Result.UNCHANGED, List.of()).words()).isEqualTo("no change was needed");
-    assertThat(done(Outcome.Result.DELAYED, List.of()).words()).isEqualTo("it will be done later");
-    assertThat(done(Outcome.Result.UNDONE, List.of()).words()).isEqualTo("the plan was rolled back");
-    assertThat(done(Outcome.Result.UNDONE, List.of()).isGood()).isFalse();
-    assertThat(done(Outcome.Result.DELAYED, List.of()).isGood()).isTrue();
+    assertThat(done(PlanOutcome.Result.DONE, List.of("a", "b")).words()).isEqualTo("a; b");
+    assertThat(done(PlanOutcome.Result.DONE, List.of()).words()).isEqualTo("done");
+    assertThat(done(PlanOutcome.Result.UNCHANGED, List.of()).words()).isEqualTo("no change was needed");
+    assertThat(done(PlanOutcome.Result.DELAYED, List.of()).words()).isEqualTo("it will be done later");
+    assertThat(done(PlanOutcome.Result.UNDONE, List.of()).words()).isEqualTo("the plan was rolled back");
+    assertThat(done(PlanOutcome.Result.UNDONE, List.of()).isGood()).isFalse();
+    assertThat(done(PlanOutcome.Result.DELAYED, List.of()).isGood()).isTrue();
   }
 
-  private static Done done(Outcome.Result result, List<String> effects) {
-    return new Done(new Outcome("plan", result, List.of(), effects, List.of()));
+  private static Done done(PlanOutcome.Result result, List<String> effects) {
+    return new Done(new PlanOutcome("plan", result, List.of(), effects, List.of()));
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.lumeo.alerts;
 
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.health.ChangeRemedies;
+import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ public record AlertFix(
   public static List<AlertFix> of(Alert alert, List<String> options) {
     var remedies = new ArrayList<AlertFix>();
     for (var advice : alert.remedies()) {
-      var change = ChangeRemedies.change(advice);
+      var change = ChangeRemedyConverter.toChange(advice);
       if (change != null) {
         remedies.add(new AlertFix(action(change), advice.text(), change, null));
       }

@@ -58,7 +58,7 @@ public record AlertText(String title, String meaning, List<String> next) {
                 step.mapArguments(template ->
                     step.action().isBuiltIn()
                         ? fill(template, alert, UnaryOperator.identity())
-                        : shell.line(fill(template, alert, label -> shellQuote(label)))));
+                        : shell.wrap(fill(template, alert, label -> shellQuote(label)))));
     return alert
         .problem()
         .withArguments(arguments)

@@ -17,7 +17,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -108,7 +108,7 @@ public final class Alerting {
   /// Evaluates once, and stores the alerts and their notifications.
   ///
   /// @param advisors by the name of a host; none for one that does not answer
-  public void look(List<Observation> observations, Function<String, Optional<Advisor>> advisors) {
+  public void look(List<Observation> observations, Function<String, Optional<RemedyAdvisor>> advisors) {
     looking.lock();
     try {
       var now = clock.instant();

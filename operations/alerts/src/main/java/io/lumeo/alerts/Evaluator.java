@@ -7,7 +7,7 @@ import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public final class Evaluator {
   public static Evaluation evaluate(
       AlertState previous,
       List<Observation> observations,
-      Function<String, Optional<Advisor>> advisors,
+      Function<String, Optional<RemedyAdvisor>> advisors,
       AlertSettings settings,
       Instant now) {
     return new Evaluator(settings, now)
@@ -85,7 +85,7 @@ public final class Evaluator {
   /// Evaluates the current conditions for the doctor, without hold times, state or silences.
   /// Problems found by health checks are never inhibited here.
   public static List<KnownAlert> once(
-      List<Observation> observations, Advisor advisor, List<Rule> rules, Instant now) {
+      List<Observation> observations, RemedyAdvisor advisor, List<Rule> rules, Instant now) {
     var atOnce = rules.stream().map(rule -> rule.withHold(Duration.ZERO)).toList();
     var shells = Map.of(advisor.inventory().system(), advisor.shell());
     var evaluator =

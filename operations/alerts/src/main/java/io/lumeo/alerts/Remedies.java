@@ -4,7 +4,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import java.util.HashMap;
 import java.util.List;
@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 final class Remedies {
   private static final System.Logger LOG = System.getLogger(Remedies.class.getName());
 
-  private final Function<String, Optional<Advisor>> advisors;
-  private final Map<String, Optional<Advisor>> byHost = new HashMap<>();
+  private final Function<String, Optional<RemedyAdvisor>> advisors;
+  private final Map<String, Optional<RemedyAdvisor>> byHost = new HashMap<>();
 
-  Remedies(Function<String, Optional<Advisor>> advisors, List<Rule> rules) {
+  Remedies(Function<String, Optional<RemedyAdvisor>> advisors, List<Rule> rules) {
     this.advisors =
         host -> advisors.apply(host).map(it -> it.withUsageLimits(Rules.usageLimits(rules)));
   }
@@ -37,7 +37,7 @@ final class Remedies {
   /// `POOL/VOLUME@SNAPSHOT` if the alert is about a snapshot whose labels have only its alias.
   Optional<String> snapshotName(Alert alert) {
     return advisor(alert)
-        .map(Advisor::inventory)
+        .map(RemedyAdvisor::inventory)
         .flatMap(inventory ->
             inventory
                 .volume(alert.subject())
@@ -56,13 +56,13 @@ final class Remedies {
     }
   }
 
-  private Optional<Advisor> advisor(Alert alert) {
+  private Optional<RemedyAdvisor> advisor(Alert alert) {
     return alert.subject().isEmpty()
         ? Optional.empty()
         : byHost.computeIfAbsent(alert.system(), advisors);
   }
 
-  private static Optional<List<Remedy>> of(ProblemCode code, Alert alert, Advisor advisor) {
+  private static Optional<List<Remedy>> of(ProblemCode code, Alert alert, RemedyAdvisor advisor) {
     var inventory = advisor.inventory();
     return inventory
         .pool(alert.subject())
@@ -74,25 +74,25 @@ final class Remedies {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private static List<Remedy> ofPool(ProblemCode code, Alert alert, Pool pool, Advisor advisor) {
+  private static List<Remedy> ofPool(ProblemCode code, Alert alert, Pool pool, RemedyAdvisor advisor) {
     return switch (code) {
       case POOL_DATA_FULL, POOL_FULL_SOON, POOL_FILLING_FAST ->
           "metadata".equals(alert.labels().get("resource"))
               ? advisor.extendMetadata(pool)
-              : advisor.makeRoom(pool);
+              : advisor.freeSpace(pool);
       case POOL_METADATA_FULL, POOL_METADATA_FILLS_FIRST -> advisor.extendMetadata(pool);
-      case POOL_OUT_OF_SPACE -> advisor.extendWhatIsFull(pool);
-      case POOL_READ_ONLY -> both(advisor.extendWhatIsFull(pool), advisor.log(pool));
+      case POOL_OUT_OF_SPACE -> advisor.extendFullResource(pool);
+      case POOL_READ_ONLY -> both(advisor.extendFullResource(pool), advisor.log(pool));
       case POOL_NEEDS_CHECK -> both(advisor.check(pool), advisor.log(pool));
       case POOL_FAILED -> both(advisor.repair(pool), advisor.log(pool));
       case GROUP_CANNOT_EXTEND -> advisor.addDevice(pool);
       case POOL_NOT_MONITORED ->
-          advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));
+          advisor.propose(new Change.Maintain(pool.uuid(), Change.MaintenanceTask.MONITOR));
       default -> List.of();
     };
   }
 
-  private static List<Remedy> ofVolume(ProblemCode code, Volume volume, Advisor advisor) {
+  private static List<Remedy> ofVolume(ProblemCode code, Volume volume, RemedyAdvisor advisor) {
     return switch (code) {
       case SNAPSHOT_FULL, SNAPSHOT_STORE_FULL_SOON, SNAPSHOT_STORE_FILLING_FAST ->
           advisor.extendStore(volume);

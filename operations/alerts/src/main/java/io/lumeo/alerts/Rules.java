@@ -51,7 +51,7 @@ public final class Rules {
   }
 
   /// The used share at which each rule on a ratio first fires, for
-  /// [io.lumeo.storage.health.Advisor].
+  /// [io.lumeo.storage.health.RemedyAdvisor].
   public static Map<ProblemCode, Double> usageLimits(List<Rule> rules) {
     var limits = new EnumMap<ProblemCode, Double>(ProblemCode.class);
     for (var rule : rules) {

@@ -1,7 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 
 /// The displayed state of a system, pool or volume, from best to worst. See [StatusBoard].
 public enum Status {
@@ -19,7 +19,7 @@ public enum Status {
   }
 
   /// Maps the health that a driver reports, which applies before any alert has fired.
-  public static Status of(Health health) {
+  public static Status of(HealthStatus health) {
     return switch (health.state()) {
       case OK, UNKNOWN -> OK;
       case WARNING, DEGRADED -> WARNING;

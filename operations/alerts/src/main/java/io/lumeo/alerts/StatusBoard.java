@@ -4,7 +4,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ public final class StatusBoard {
     }
     for (var volume : inventory.volumes()) {
       var health = volume.health();
-      if (!health.isOk() && !NameResolver.isTrashed(volume)) {
+      if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
         found.add(
             new Condition(Status.of(health), inventory.displayNameOf(volume), health.reason()));
       }

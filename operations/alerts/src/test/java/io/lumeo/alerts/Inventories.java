@@ -1,11 +1,11 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SampleTraits;
 import java.time.Instant;
 import java.util.Collections;
@@ -20,23 +20,23 @@ public final class Inventories {
   private Inventories() {}
 
   public static Inventory db1() {
-    return of(Health.ok(), new Pool.SelfExtension(80, 20, true, null), false);
+    return of(HealthStatus.ok(), new Pool.AutoExtendRule(80, 20, true, null), false);
   }
 
-  public static Inventory of(Health poolHealth, Pool.SelfExtension rule, boolean missing) {
+  public static Inventory of(HealthStatus poolHealth, Pool.AutoExtendRule rule, boolean missing) {
     var group =
         new Pool(
             "vg-uuid",
             "vg0",
             SampleTraits.VOLUME_GROUP,
             null,
-            new Usage(100 * GIB, 90 * GIB),
+            new SpaceUsage(100 * GIB, 90 * GIB),
             null,
             4 << 20,
             7,
             null,
             Collections.emptySortedSet(),
-            Health.ok(),
+            HealthStatus.ok(),
             Set.of());
     var pool =
         new Pool(
@@ -44,8 +44,8 @@ public final class Inventories {
             "pool0",
             SampleTraits.THIN_POOL,
             "vg-uuid",
-            new Usage(50 * GIB, 40 * GIB),
-            new Usage(GIB, GIB / 4),
+            new SpaceUsage(50 * GIB, 40 * GIB),
+            new SpaceUsage(GIB, GIB / 4),
             64 << 10,
             7,
             rule,
@@ -58,13 +58,13 @@ public final class Inventories {
             "images",
             SampleTraits.LUMEO_POOL,
             null,
-            new Usage(10 * GIB, GIB),
-            new Usage(GIB, 0),
+            new SpaceUsage(10 * GIB, GIB),
+            new SpaceUsage(GIB, 0),
             64 << 10,
             1,
             null,
             Collections.emptySortedSet(),
-            Health.ok(),
+            HealthStatus.ok(),
             Set.of());
     return new Inventory(
         "db1",
@@ -77,31 +77,31 @@ public final class Inventories {
                 "pool-uuid",
                 Volume.Kind.THIN,
                 60 * GIB,
-                new Usage(60 * GIB, 30 * GIB),
+                new SpaceUsage(60 * GIB, 30 * GIB),
                 null),
             volume(
                 "data-1",
                 "pool-uuid",
                 Volume.Kind.THIN_SNAPSHOT,
                 60 * GIB,
-                new Usage(60 * GIB, 29 * GIB),
+                new SpaceUsage(60 * GIB, 29 * GIB),
                 "data-uuid"),
             volume(
                 "root-snap",
                 "vg-uuid",
                 Volume.Kind.CLASSIC_SNAPSHOT,
                 20 * GIB,
-                new Usage(2 * GIB, GIB),
+                new SpaceUsage(2 * GIB, GIB),
                 "root-uuid"),
             volume("lost", "nowhere", Volume.Kind.OTHER, GIB, null, null)),
         List.of(
             new Inventory.Device(
-                "pv-uuid", "/dev/sdb", "vg-uuid", new Usage(100 * GIB, 90 * GIB), missing)),
+                "pv-uuid", "/dev/sdb", "vg-uuid", new SpaceUsage(100 * GIB, 90 * GIB), missing)),
         List.of());
   }
 
   private static Volume volume(
-      String name, String pool, Volume.Kind kind, long size, Usage data, String origin) {
+      String name, String pool, Volume.Kind kind, long size, SpaceUsage data, String origin) {
     return new Volume(
         name + "-uuid",
         name,
@@ -117,9 +117,9 @@ public final class Inventories {
         true,
         false,
         name.equals("root")
-            ? new FileSystem("ext4", "fs-uuid", "/", new Usage(20 * GIB, 19 * GIB))
+            ? new FileSystemInfo("ext4", "fs-uuid", "/", new SpaceUsage(20 * GIB, 19 * GIB))
             : null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 }

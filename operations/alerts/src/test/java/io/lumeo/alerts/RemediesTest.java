@@ -8,11 +8,11 @@ import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.ChangeRemedies;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.ChangeRemedyConverter;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -33,9 +33,9 @@ class RemediesTest {
   private static final List<Plan.Step> STEPS =
       List.of(new Plan.Step("do it", List.of(), List.of()));
 
-  private static Optional<Advisor> advisor(String host) {
+  private static Optional<RemedyAdvisor> advisor(String host) {
     return Optional.of(
-        new Advisor(
+        new RemedyAdvisor(
             Inventories.db1(),
             change -> new Plan("", "", change, "", 0, List.of(), STEPS, List.of(), List.of()),
             List.of("--host", host)));
@@ -88,17 +88,17 @@ class RemediesTest {
     assertThat(alert.problem().code()).isEqualTo(ProblemCode.POOL_DATA_FULL);
     assertThat(alert.problem().severity()).isEqualTo(poolDataFull(full).severity());
     assertThat(Samples.stored(alert, Alert.class).remedies())
-        .extracting(ChangeRemedies::change)
+        .extracting(ChangeRemedyConverter::toChange)
         .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));
 
-    var extended = new UsageSample("pool-uuid", new Usage(60L << 30, 40L << 30), null, Health.ok());
+    var extended = new UsageSample("pool-uuid", new SpaceUsage(60L << 30, 40L << 30), null, HealthStatus.ok());
     assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().remedies()).isEmpty();
   }
 
   @Test
   void anAlertFiresAlthoughItsAdviceCannotBePlanned() {
     var failing =
-        new Advisor(
+        new RemedyAdvisor(
             Inventories.db1(),
             _ -> {
               throw new IllegalStateException("a host that nobody has foreseen");
@@ -116,11 +116,11 @@ class RemediesTest {
 
   @Test
   void theAlertsOfOneTroubleAreToldAsOneUntilItIsMended() {
-    var dry = new Health(Health.State.OUT_OF_SPACE, "no block is free");
+    var dry = new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "no block is free");
     var full =
         look(
             AlertState.empty(),
-            List.of(new UsageSample("pool-uuid", new Usage(50L << 30, 50L << 30), null, dry)));
+            List.of(new UsageSample("pool-uuid", new SpaceUsage(50L << 30, 50L << 30), null, dry)));
     assertThat(full.state().alerts()).extracting(Alert::rule).contains("PoolDataFull");
     assertThat(full.message().orElseThrow().notices())
         .map(Notice::alert)
@@ -150,7 +150,7 @@ class RemediesTest {
     var problems = new ProblemCollector(inventory);
     problems.add(
         ProblemCode.DISK_NEARLY_FULL, inventory.pool("pool-uuid").orElseThrow(), "full", List.of());
-    var use = new UsageSample("pool-uuid", new Usage(50L << 30, usedGib << 30), null, Health.ok());
+    var use = new UsageSample("pool-uuid", new SpaceUsage(50L << 30, usedGib << 30), null, HealthStatus.ok());
     var seen =
         Stream.concat(
                 Observations.of(inventory, List.of(use), NOW).stream(),
@@ -191,12 +191,12 @@ class RemediesTest {
                     "tags",
                     new TreeSet<>(List.of("lumeo.alias=monday+1/monday")),
                     "health",
-                    new Health(Health.State.INVALID, "full")))
+                    new HealthStatus(HealthStatus.State.INVALID, "full")))
             .resolveAlias();
     var inventory =
         JsonRecordMapper.with(host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
     var advisor =
-        new Advisor(
+        new RemedyAdvisor(
             inventory,
             change -> new Plan("", "", change, "", 0, List.of(), STEPS, List.of(), List.of()),
             List.of());
@@ -222,7 +222,7 @@ class RemediesTest {
     var inventory = Inventories.db1();
     var pool = inventory.pool("pool-uuid").orElseThrow();
     var problems = new ProblemCollector(inventory);
-    problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
+    problems.exempt(ProblemCode.POOL_DATA_FULL, pool.uuid());
     problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, "it is marked", List.of());
     problems.add(ProblemCode.TOOL_WARNING, "db1", true, "odd", List.of());
     problems.add(ProblemCode.TOOL_WARNING, "db1", "worse", List.of(Remedy.inspect("dmesg")));

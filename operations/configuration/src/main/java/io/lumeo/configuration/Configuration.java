@@ -24,7 +24,7 @@ import io.lumeo.configuration.syntax.Words;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -152,15 +152,15 @@ public record Configuration(
 
   /// Returns the policy with this id.
   ///
-  /// @throws StorageFailure.NotFound if it does not exist; the message lists the configured ids
-  public PolicySettings policy(String id) throws StorageFailure.NotFound {
+  /// @throws StorageSystemException.NotFound if it does not exist; the message lists the configured ids
+  public PolicySettings policy(String id) throws StorageSystemException.NotFound {
     for (var policy : policies) {
       if (policy.id().equals(id)) {
         return policy;
       }
     }
     var ids = policies.stream().map(PolicySettings::id).collect(Collectors.joining(", "));
-    throw new StorageFailure.NotFound(
+    throw new StorageSystemException.NotFound(
         "policy '%s' does not exist; configured policies: %s"
             .formatted(Words.shown(id), ids.isEmpty() ? "none" : ids));
   }

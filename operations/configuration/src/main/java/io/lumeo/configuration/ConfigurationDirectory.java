@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.configuration.syntax.YamlText;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -78,9 +78,9 @@ public final class ConfigurationDirectory {
 
   /// Checks that [#replace] has the permissions it needs, without changing anything.
   ///
-  /// @throws StorageFailure if a directory is not writable
+  /// @throws StorageSystemException if a directory is not writable
   /// @throws IOException if the current files cannot be read
-  public void checkReplaceable(List<SourceText> sources) throws StorageFailure, IOException {
+  public void checkReplaceable(List<SourceText> sources) throws StorageSystemException, IOException {
     var changed = new ArrayList<>(more());
     for (var source : sources) {
       var file = file(source);
@@ -92,7 +92,7 @@ public final class ConfigurationDirectory {
     for (var file : changed) {
       var directory = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
       if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             ("no permission to modify %s; nothing was changed; use the command line as a"
                 + " user with write access")
                 .formatted(file));

@@ -9,8 +9,8 @@ import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,8 +42,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   /// volumes.
   ///
   /// @param names the resolver of the system under its configured name
-  /// @throws StorageFailure if the volume cannot be resolved
-  public static Selector selector(NameResolver names, String volume) throws StorageFailure {
+  /// @throws StorageSystemException if the volume cannot be resolved
+  public static Selector selector(VolumeNameResolver names, String volume) throws StorageSystemException {
     if (volume.isEmpty()) {
       return selector(names, "*");
     }
@@ -86,24 +86,24 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   ///
   /// @param former the ids of removed policies whose snapshots remain. A policy knows its snapshots
   ///   by its id, so a new one with such an id would delete them
-  /// @throws StorageFailure.Refused if the id is taken, or a policy does the same already
+  /// @throws StorageSystemException.Refused if the id is taken, or a policy does the same already
   public List<SourceText> add(String id, PolicyChange wanted, Set<String> former)
-      throws StorageFailure {
+      throws StorageSystemException {
     var schedule = Objects.requireNonNull(wanted.schedule());
     for (var other : configuration.policies()) {
       if (other.migration().isEmpty()
           && other.volumes().equals(wanted.volumes())
           && other.timetable().schedule().equals(schedule)) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "policy '%s' already has the same volumes and schedule; change that policy instead".formatted(other.id()));
       }
     }
     if (find(id).isPresent()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "policy '%s' already exists; change it, or choose another name".formatted(id));
     }
     if (former.contains(id)) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           ("snapshots of the removed policy '%s' still exist, and a new policy with that"
               + " name would delete them")
               .formatted(id),
@@ -130,13 +130,13 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   ///
   /// @param to the destination host
   /// @param pool the destination pool; empty if the host has only one
-  /// @throws StorageFailure.Refused if the volume is already being migrated
+  /// @throws StorageSystemException.Refused if the volume is already being migrated
   public List<SourceText> addMigration(
       String id, PolicyChange wanted, MigrationSettings migration, String to, Optional<String> pool)
-      throws StorageFailure {
+      throws StorageSystemException {
     for (var other : configuration.policies()) {
       if (other.migration().filter(its -> its.volume().equals(migration.volume())).isPresent()) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "the volume is already being migrated by %s; finish or cancel that migration first"
                 .formatted(other.id()));
       }
@@ -155,7 +155,7 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     return append(policy);
   }
 
-  private List<SourceText> append(Map<String, Object> policy) throws StorageFailure {
+  private List<SourceText> append(Map<String, Object> policy) throws StorageSystemException {
     var file = sources.stream().filter(source -> source.file().equals(FILE)).findFirst();
     if (file.isPresent()) {
       return with(new YamlEditor(file.get()).append(POLICIES, policy).source());
@@ -166,14 +166,14 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   /// Updates a policy.
   ///
-  /// @throws StorageFailure if the policy does not exist, the volume of a migration would change,
+  /// @throws StorageSystemException if the policy does not exist, the volume of a migration would change,
   ///     or the file cannot be edited safely
-  public List<SourceText> change(String id, PolicyChange wanted) throws StorageFailure {
+  public List<SourceText> change(String id, PolicyChange wanted) throws StorageSystemException {
     var policy = configuration.policy(id);
     if (policy.migration().isPresent()
         && !wanted.volumes().isEmpty()
         && !wanted.volumes().equals(policy.volumes())) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "policy '%s' is a migration; its volume cannot be changed".formatted(id));
     }
     var retention = retention(wanted.keep(), wanted, policy.retention());
@@ -192,10 +192,10 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   /// The files without a policy. Its snapshots are not touched.
   ///
-  /// @throws StorageFailure.Refused for a migration, whose volume may be fenced
-  public List<SourceText> remove(String id) throws StorageFailure {
+  /// @throws StorageSystemException.Refused for a migration, whose volume may be fenced
+  public List<SourceText> remove(String id) throws StorageSystemException {
     if (configuration.policy(id).migration().isPresent()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "policy '%s' is a migration".formatted(id),
           RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("cancel it: {command}"));
     }
@@ -204,8 +204,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   /// Removes any policy, including that of a finished migration.
   ///
-  /// @throws StorageFailure if the policy does not exist, or its file cannot be edited safely
-  public List<SourceText> without(String id) throws StorageFailure {
+  /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited safely
+  public List<SourceText> without(String id) throws StorageSystemException {
     var place = place(configuration.policy(id).id());
     var file = place.file().remove(POLICIES, place.index()).source();
     boolean isEmpty =
@@ -254,7 +254,7 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   private record Location(YamlEditor file, int index) {}
 
-  private Location place(String id) throws StorageFailure.NotFound {
+  private Location place(String id) throws StorageSystemException.NotFound {
     for (var source : sources) {
       var file = new YamlEditor(source);
       if (file.get(POLICIES).orElse(null) instanceof List<?> policies) {
@@ -265,7 +265,7 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         }
       }
     }
-    throw new StorageFailure.NotFound("no configuration file defines policy '%s'".formatted(id));
+    throw new StorageSystemException.NotFound("no configuration file defines policy '%s'".formatted(id));
   }
 
   /// Returns the files in read order, with this one added or replaced.

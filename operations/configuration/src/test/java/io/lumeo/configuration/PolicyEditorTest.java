@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.Selector;
 import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void aPolicyWrittenByHandIsChangedInPlaceAndKeepsItsComments() throws StorageFailure {
+  void aPolicyWrittenByHandIsChangedInPlaceAndKeepsItsComments() throws StorageSystemException {
     var changed = editor(editor(BY_HAND).change("homes", change("@hourly", 24)));
     var paused = editor(changed.change("mail", PolicyChange.pause(true)));
 
@@ -73,7 +73,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void removingLeavesTheOtherPoliciesAndTheCommentsAround() throws StorageFailure {
+  void removingLeavesTheOtherPoliciesAndTheCommentsAround() throws StorageSystemException {
     var one = editor(editor(BY_HAND).remove("homes"));
     assertThat(one.configuration().policyIds()).containsExactly("mail");
     var none = editor(one.remove("mail"));
@@ -83,7 +83,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws StorageFailure, IOException {
+  void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws StorageSystemException, IOException {
     var example = editor(Sample.example());
     for (var policy : example.configuration().policies()) {
       var changed = editor(example.change(policy.id(), change("@weekly", 1))).configuration();
@@ -95,7 +95,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageFailure {
+  void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageSystemException {
     var editor = editor(BY_HAND);
     for (var wanted : List.of(change("@hourly", 24), change("@daily", 7))) {
       editor = editor(editor.add(editor.freeId(wanted, Set.of()), wanted, Set.of()));
@@ -117,7 +117,7 @@ class PolicyEditorTest {
             """);
     for (var id : List.of("a", "b")) {
       assertThatThrownBy(() -> editor.change(id, change("@daily", 5)))
-          .isInstanceOf(StorageFailure.Refused.class);
+          .isInstanceOf(StorageSystemException.Refused.class);
     }
   }
 }

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.within;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.trend.FastBurn;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
@@ -183,7 +183,7 @@ class CapacityTest {
         false,
         false,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 
@@ -193,13 +193,13 @@ class CapacityTest {
           "pool",
           SampleTraits.THIN_POOL,
           "g",
-          new Usage(1000, 700),
+          new SpaceUsage(1000, 700),
           null,
           64,
           1,
           null,
           new TreeSet<>(),
-          Health.ok(),
+          HealthStatus.ok(),
           Set.of());
 
   private static OverProvisioning promised() {
@@ -237,16 +237,16 @@ class CapacityTest {
     var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
     var traits = JsonRecordMapper.with(POOL.traits(), "volumeOptions", List.of(replicas));
     var cluster = JsonRecordMapper.with(POOL, "traits", traits);
-    var twice = JsonRecordMapper.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new Layout(1, 2));
+    var twice = JsonRecordMapper.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new RaidLayout(1, 2));
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 
     assertThat(OverProvisioning.of(inventory, cluster, 2000).promisedBytes()).isEqualTo(3000);
     assertThat(OverProvisioning.of(inventory, POOL, 2000).promisedBytes()).isEqualTo(1500);
-    assertThat(traits.replicasOfNew(Map.of())).isEqualTo(3);
-    assertThat(traits.replicasOfNew(Map.of("replicas", "2"))).isEqualTo(2);
-    assertThat(traits.replicasOfNew(Map.of("replicas", "many"))).isEqualTo(3);
-    assertThat(POOL.traits().replicasOfNew(Map.of("replicas", "2"))).isEqualTo(1);
+    assertThat(traits.replicasFor(Map.of())).isEqualTo(3);
+    assertThat(traits.replicasFor(Map.of("replicas", "2"))).isEqualTo(2);
+    assertThat(traits.replicasFor(Map.of("replicas", "many"))).isEqualTo(3);
+    assertThat(POOL.traits().replicasFor(Map.of("replicas", "2"))).isEqualTo(1);
   }
 
   @Test

@@ -37,7 +37,7 @@ public sealed interface GrowthDecision {
   /// @param warnings reasons why the system will not extend it
   /// @param beyond the rule's limits that the system's next step would exceed
   record Delegated(
-      String reason, Pool.@Nullable SelfExtension tell, List<String> warnings, List<String> beyond)
+      String reason, Pool.@Nullable AutoExtendRule tell, List<String> warnings, List<String> beyond)
       implements GrowthDecision {
 
     public Delegated {

@@ -1,8 +1,8 @@
 package io.lumeo.policies;
 
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -25,14 +25,14 @@ public record GrowthFacts(
     GrowthTarget target,
     String name,
     long sizeBytes,
-    Usage usage,
+    SpaceUsage usage,
     @Nullable Long limitBytes,
     Room room,
     @Nullable Instant lastGrownAt,
     @Nullable Long fillBytesPerHour,
     @Nullable Duration timeToFull,
-    Pool.@Nullable SelfExtension selfExtension,
-    Health health,
+    Pool.@Nullable AutoExtendRule selfExtension,
+    HealthStatus health,
     @Nullable String obstacle) {
 
   /// The space behind an object: a volume group, or the file system that holds a pool's file.

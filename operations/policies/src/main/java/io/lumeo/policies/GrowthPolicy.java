@@ -7,7 +7,7 @@ import io.lumeo.policies.GrowthDecision.Delegated;
 import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthDecision.Nothing;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ public final class GrowthPolicy {
       warnings.add(
           "auto-extend is disabled in the storage system; set its threshold below 100, or"
               + " set the growth mode to managed");
-    } else if (!self.watched()) {
+    } else if (!self.monitored()) {
       warnings.add(
           "auto-extend is set to %d %%, but the pool is not monitored; enable monitoring"
               .formatted(self.thresholdPercent()));
@@ -96,23 +96,23 @@ public final class GrowthPolicy {
 
   /// The self-extension settings that a pool needs to follow the rule, or null. A system with its
   /// own maximum stores them as sizes, so the percentages drift as the pool grows.
-  private Pool.@Nullable SelfExtension toTell(Pool.@Nullable SelfExtension self) {
+  private Pool.@Nullable AutoExtendRule toTell(Pool.@Nullable AutoExtendRule self) {
     var step =
         switch (rule.step()) {
           case Amount.Percent(var percent) -> percent;
           case Amount.Bytes _ -> STEP_OF_SYSTEMS_PERCENT;
         };
     if (self != null
-        && self.watched()
+        && self.monitored()
         && (self.maximumBytes() != null
             || (self.thresholdPercent() == rule.thresholdPercent()
                 && self.stepPercent() == step))) {
       return null;
     }
-    return new Pool.SelfExtension(rule.thresholdPercent(), step, true, rule.maximumBytes());
+    return new Pool.AutoExtendRule(rule.thresholdPercent(), step, true, rule.maximumBytes());
   }
 
-  private List<String> beyond(Pool.SelfExtension self) {
+  private List<String> beyond(Pool.AutoExtendRule self) {
     var beyond = new ArrayList<String>();
     var step =
         ByteMath.roundUp(ByteMath.percent(facts.sizeBytes(), self.stepPercent()), room.unitBytes());
@@ -160,19 +160,19 @@ public final class GrowthPolicy {
   private @Nullable GrowthDecision unfixable() {
     var name = facts.name();
     if (facts.target() == GrowthTarget.SNAPSHOT_STORE
-        && facts.health().state() == Health.State.INVALID) {
+        && facts.health().state() == HealthStatus.State.INVALID) {
       // LVM extends it all the same, exits 0, and the snapshot stays dead.
       return new Nothing("%s has overflowed; extending it would not recover it".formatted(name));
     }
-    if (facts.health().state() == Health.State.FAILED
-        || facts.health().state() == Health.State.READ_ONLY) {
+    if (facts.health().state() == HealthStatus.State.FAILED
+        || facts.health().state() == HealthStatus.State.READ_ONLY) {
       return new Blocked(
           0,
           "%s cannot be modified: %s".formatted(name, facts.health().reason()),
           List.of("repair it first; see the manual"));
     }
     var self = facts.selfExtension();
-    if (self != null && self.watched()) {
+    if (self != null && self.monitored()) {
       return new Blocked(
           0,
           "%s is already auto-extended by the storage system at %d %% and would be extended twice"

@@ -6,9 +6,9 @@ import io.lumeo.policies.Admission.DeleteFirst;
 import io.lumeo.policies.Admission.Refused;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -68,23 +68,23 @@ public final class SnapshotAdmission {
   }
 
   private static int thresholdPercent(Pool pool) {
-    var self = pool.selfExtension();
+    var self = pool.autoExtend();
     return self == null ? 100 : self.thresholdPercent();
   }
 
-  private static boolean blocksChanges(Health health) {
+  private static boolean blocksChanges(HealthStatus health) {
     return switch (health.state()) {
       case OK, UNKNOWN, WARNING, DEGRADED -> false;
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> true;
     };
   }
 
-  private static boolean isOver(Usage usage, int percent) {
+  private static boolean isOver(SpaceUsage usage, int percent) {
     return usage.usedBytes() > ByteMath.percent(usage.sizeBytes(), percent);
   }
 
   private static Refused overThreshold(
-      String what, Pool pool, Usage usage, int threshold, String enforcer) {
+      String what, Pool pool, SpaceUsage usage, int threshold, String enforcer) {
     return new Refused(
         ("pool %s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
             + " rejects new snapshots")
@@ -100,7 +100,7 @@ public final class SnapshotAdmission {
   /// @param snapshots all snapshots of the volume; only unused ones owned by `policy` are proposed
   ///     for deletion
   public static Admission minimumFree(
-      Usage usage,
+      SpaceUsage usage,
       MinimumFree rule,
       Collection<SnapshotFacts> trashed,
       Collection<SnapshotFacts> snapshots,
@@ -170,7 +170,7 @@ public final class SnapshotAdmission {
   /// @param group the volume group's usage
   /// @param reserve the space to leave free in the volume group
   public static Admission classic(
-      String volume, int existing, int limit, long storeBytes, Usage group, Amount reserve) {
+      String volume, int existing, int limit, long storeBytes, SpaceUsage group, Amount reserve) {
     if (existing >= limit) {
       return new Refused(
           ("%s has %d classic snapshots; one more would turn each first write to a block"

@@ -1,8 +1,8 @@
 package io.lumeo.policies;
 
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -34,7 +34,7 @@ public final class SnapshotTags {
   /// @param classes display labels
   public static SortedSet<String> of(RunKey run, String volume, SortedSet<String> classes) {
     var tags = new TreeSet<String>();
-    tags.add(OwnTags.MANAGED);
+    tags.add(VolumeTags.MANAGED);
     tags.add(POLICY + run.policy());
     tags.add(SCHEDULED + run.scheduledAt().getEpochSecond());
     tags.add(OF + volume);
@@ -47,7 +47,7 @@ public final class SnapshotTags {
   /// @param id the derived policy id that owns it at the destination
   public static SortedSet<String> ofCopy(SnapshotFacts snapshot, RunKey run, String id) {
     var tags = of(new RunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
-    tags.remove(OwnTags.MANAGED); // added by the driver that creates it
+    tags.remove(VolumeTags.MANAGED); // added by the driver that creates it
     return tags;
   }
 
@@ -55,7 +55,7 @@ public final class SnapshotTags {
   /// tags of other snapshots are returned unchanged.
   public static SortedSet<String> createdAs(SortedSet<String> tags, String name, boolean readOnly) {
     var all = new TreeSet<>(tags);
-    if (OwnTags.isOfPolicy(tags)) {
+    if (VolumeTags.hasPolicy(tags)) {
       all.removeIf(tag -> tag.startsWith(NAME));
       all.add(NAME + name);
       if (!readOnly) {
@@ -69,11 +69,11 @@ public final class SnapshotTags {
   public static boolean isModified(Volume snapshot) {
     var tags = snapshot.tags();
     var name = value(tags, NAME);
-    if (name == null || OwnTags.isArriving(tags)) {
+    if (name == null || VolumeTags.isIncompleteCopy(tags)) {
       return false;
     }
-    return !name.equals(OwnTags.trashedNameIn(tags).orElse(snapshot.name()))
-        || OwnTags.isRenamedInTrash(snapshot.name(), tags)
+    return !name.equals(VolumeTags.trashedNameIn(tags).orElse(snapshot.name()))
+        || VolumeTags.isRenamedInTrash(snapshot.name(), tags)
         || !(snapshot.readOnly() || tags.contains(WRITABLE));
   }
 
@@ -87,7 +87,7 @@ public final class SnapshotTags {
 
   /// Returns whether the snapshot was replicated from this host.
   public static boolean isFrom(String host, SortedSet<String> tags) {
-    return OwnTags.copiedFromIn(tags).filter(from -> from.startsWith(host + ":")).isPresent();
+    return VolumeTags.copiedFromIn(tags).filter(from -> from.startsWith(host + ":")).isPresent();
   }
 
   /// The tag of each member of a consistency group of this size.
@@ -135,7 +135,7 @@ public final class SnapshotTags {
     if (underInspection) {
       states.add(SnapshotFacts.State.UNDER_INSPECTION);
     }
-    if (snapshot.health().state() == Health.State.INVALID) {
+    if (snapshot.health().state() == HealthStatus.State.INVALID) {
       states.add(SnapshotFacts.State.INVALID);
     }
     var tagged = value(tags, OF);
@@ -145,7 +145,7 @@ public final class SnapshotTags {
         snapshot.name(),
         tagged == null ? origin : tagged,
         snapshot.createdAt(),
-        tags.contains(OwnTags.MANAGED) ? value(tags, POLICY) : null,
+        tags.contains(VolumeTags.MANAGED) ? value(tags, POLICY) : null,
         values(tags, HOLD),
         states,
         values(tags, CLASS));

@@ -11,8 +11,8 @@ import io.lumeo.policies.GrowthDecision.Nothing;
 import io.lumeo.policies.GrowthFacts.Room;
 import io.lumeo.policies.GrowthFacts.SpareDevice;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
@@ -205,7 +205,7 @@ class GrowthPolicyTest {
                 0,
                 "vg0/web-nightly is 80 % full, at or over 80 %, and is at its maximum of 10 GiB",
                 List.of("delete the snapshot before it is lost, or take a newer one")));
-    assertThat(decide(store.health(new Health(Health.State.INVALID, "it overflowed"))))
+    assertThat(decide(store.health(new HealthStatus(HealthStatus.State.INVALID, "it overflowed"))))
         .isEqualTo(new Nothing("vg0/web-nightly has overflowed; extending it would not recover it"));
   }
 
@@ -226,7 +226,7 @@ class GrowthPolicyTest {
 
   @Test
   void whatNeedsARepairIsNotGrown() {
-    var broken = pool(100, 90).health(new Health(Health.State.READ_ONLY, "its metadata is full"));
+    var broken = pool(100, 90).health(new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata is full"));
     assertThat(decide(broken))
         .isEqualTo(
             new Blocked(
@@ -234,13 +234,13 @@ class GrowthPolicyTest {
                 "vg0/pool0 cannot be modified: its metadata is full",
                 List.of("repair it first; see the manual")));
     // Growing is what brings this one back.
-    assertThat(decide(pool(100, 100).health(new Health(Health.State.OUT_OF_SPACE, "full"))))
+    assertThat(decide(pool(100, 100).health(new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "full"))))
         .isInstanceOf(Grow.class);
   }
 
   @Test
   void twoNeverExtendOnePool() {
-    var watched = new Pool.SelfExtension(70, 20, true, null);
+    var watched = new Pool.AutoExtendRule(70, 20, true, null);
     assertThat(decide(pool(100, 90).extendsItself(watched)))
         .isEqualTo(
             new Blocked(
@@ -248,13 +248,13 @@ class GrowthPolicyTest {
                 "vg0/pool0 is already auto-extended by the storage system at 70 % and"
                     + " would be extended twice",
                 List.of("set the growth mode to delegate", "disable auto-extend in the storage system")));
-    var asleep = new Pool.SelfExtension(70, 20, false, null);
+    var asleep = new Pool.AutoExtendRule(70, 20, false, null);
     assertThat(decide(pool(100, 90).extendsItself(asleep))).isInstanceOf(Grow.class);
   }
 
   @Test
   void aDelegatedPoolIsLeftToItsSystem() {
-    assertThat(decide(delegated().extendsItself(new Pool.SelfExtension(80, 20, true, null))))
+    assertThat(decide(delegated().extendsItself(new Pool.AutoExtendRule(80, 20, true, null))))
         .isEqualTo(
             new Delegated(
                 "vg0/pool0 is 90 % full; extension is delegated to the storage system", null, List.of(), List.of()));
@@ -270,18 +270,18 @@ class GrowthPolicyTest {
 
   @Test
   void theSystemOfADelegatedPoolIsToldWhatTheRuleSays() {
-    var told = new Pool.SelfExtension(80, 20, true, null);
+    var told = new Pool.AutoExtendRule(80, 20, true, null);
     assertThat(delegation(delegated()).tell()).isEqualTo(told);
     assertThat(delegation(delegated().extendsItself(told)).tell()).isNull();
     for (var other :
         List.of(
-            new Pool.SelfExtension(70, 20, true, null),
-            new Pool.SelfExtension(80, 30, true, null),
-            new Pool.SelfExtension(80, 20, false, null))) {
+            new Pool.AutoExtendRule(70, 20, true, null),
+            new Pool.AutoExtendRule(80, 30, true, null),
+            new Pool.AutoExtendRule(80, 20, false, null))) {
       assertThat(delegation(delegated().extendsItself(other)).tell()).isEqualTo(told);
     }
     // As shares of what it has become: it was told a size, and keeps to it.
-    var own = new Pool.SelfExtension(84, 16, true, 200 * GIB);
+    var own = new Pool.AutoExtendRule(84, 16, true, 200 * GIB);
     assertThat(delegation(delegated().extendsItself(own)).tell()).isNull();
     assertThat(delegation(delegated().target(GrowthTarget.POOL_METADATA)).tell())
         .as("what is told of the data holds for the metadata")
@@ -296,7 +296,7 @@ class GrowthPolicyTest {
             RULE.reserve(),
             RULE.leadTime());
     assertThat(delegation(delegated().rule(bytes)).tell())
-        .isEqualTo(new Pool.SelfExtension(90, 20, true, 300 * GIB));
+        .isEqualTo(new Pool.AutoExtendRule(90, 20, true, 300 * GIB));
   }
 
   @Test
@@ -305,12 +305,12 @@ class GrowthPolicyTest {
         .singleElement()
         .asString()
         .startsWith("auto-extend is disabled in the storage system");
-    assertThat(warnings(delegated().extendsItself(new Pool.SelfExtension(70, 20, false, null))))
+    assertThat(warnings(delegated().extendsItself(new Pool.AutoExtendRule(70, 20, false, null))))
         .containsExactly(
             "auto-extend is set to 70 %, but the pool is not monitored; enable monitoring");
     assertThat(warnings(delegated().target(GrowthTarget.FILE_SYSTEM)))
         .containsExactly("file system growth cannot be delegated; set the growth mode to managed");
-    var self = new Pool.SelfExtension(70, 20, true, null);
+    var self = new Pool.AutoExtendRule(70, 20, true, null);
     assertThat(beyond(delegated().extendsItself(self).free(10 * GIB)))
         .containsExactly(
             "the next auto-extend step needs 20 GiB, but the volume group has 10 GiB free;"
@@ -334,7 +334,7 @@ class GrowthPolicyTest {
             beyond(
                 delegated()
                     .rule(capped)
-                    .extendsItself(new Pool.SelfExtension(70, 20, true, 110 * GIB))))
+                    .extendsItself(new Pool.AutoExtendRule(70, 20, true, 110 * GIB))))
         .isEmpty();
   }
 
@@ -374,14 +374,14 @@ class GrowthPolicyTest {
             target,
             "it",
             size,
-            new Usage(size, random.nextLong(size + 1)),
+            new SpaceUsage(size, random.nextLong(size + 1)),
             random.nextBoolean() ? null : 1 + random.nextLong(size * 3),
             new Room(groupSize, random.nextLong(groupSize), unit, copies, spare, List.of()),
             random.nextBoolean() ? null : NOW.minusSeconds(random.nextInt(-1000, 9000)),
             random.nextBoolean() ? null : random.nextLong(GIB * 1000),
             random.nextBoolean() ? null : Duration.ofSeconds(random.nextInt(100_000)),
             null,
-            Health.ok(),
+            HealthStatus.ok(),
             null);
     var decision = GrowthPolicy.decide(facts, rule, NOW);
     assertThat(GrowthPolicy.decide(facts, rule, NOW)).isEqualTo(decision);
@@ -433,14 +433,14 @@ class GrowthPolicyTest {
               GrowthTarget.POOL_DATA,
               "pool",
               size,
-              new Usage(size, used),
+              new SpaceUsage(size, used),
               null,
               new Room(1000 * GIB, free, 4 * MIB, 1, 0, List.of()),
               grown,
               rate,
               null,
               null,
-              Health.ok(),
+              HealthStatus.ok(),
               null);
       if (GrowthPolicy.decide(facts, rule, now) instanceof Grow grow) {
         size = grow.toBytes();
@@ -522,8 +522,8 @@ class GrowthPolicyTest {
     private @Nullable Instant grownAt;
     private @Nullable Long rate;
     private @Nullable Duration timeToFull;
-    private Pool.@Nullable SelfExtension self;
-    private Health health = Health.ok();
+    private Pool.@Nullable AutoExtendRule self;
+    private HealthStatus health = HealthStatus.ok();
     private @Nullable String obstacle;
 
     GrowthFacts facts() {
@@ -531,7 +531,7 @@ class GrowthPolicyTest {
           target,
           name,
           size,
-          new Usage(size, used),
+          new SpaceUsage(size, used),
           limit,
           new Room(1000 * GIB, free, 4 * MIB, copies, spareMetadata, spares),
           grownAt,
@@ -592,12 +592,12 @@ class GrowthPolicyTest {
       return this;
     }
 
-    Case extendsItself(Pool.SelfExtension value) {
+    Case extendsItself(Pool.AutoExtendRule value) {
       self = value;
       return this;
     }
 
-    Case health(Health value) {
+    Case health(HealthStatus value) {
       health = value;
       return this;
     }

@@ -3,8 +3,8 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SampleTraits;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,13 +26,13 @@ class MetadataNeedTest {
         "thin",
         SampleTraits.THIN_POOL,
         null,
-        new Usage(100 * GIB, dataUsedBytes),
-        new Usage(100 * MIB, metadataUsedBytes),
+        new SpaceUsage(100 * GIB, dataUsedBytes),
+        new SpaceUsage(100 * MIB, metadataUsedBytes),
         chunkBytes,
         1,
         null,
         new TreeSet<>(),
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 

@@ -8,9 +8,9 @@ import io.lumeo.policies.Admission.Refused;
 import io.lumeo.policies.SnapshotFacts.State;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,21 +33,21 @@ class SnapshotAdmissionTest {
 
   @Test
   void aThinPoolWithRoomAdmits() {
-    assertThat(SnapshotAdmission.thin(pool(50, 10, null, Health.ok()))).isEqualTo(new Admitted());
-    assertThat(SnapshotAdmission.thin(pool(100, 10, null, Health.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmission.thin(pool(50, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmission.thin(pool(100, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
   }
 
   @Test
   void lvmRefusesAboveTheThresholdAtWhichItWouldExtend() {
-    var self = new Pool.SelfExtension(70, 20, true, null);
-    assertThat(SnapshotAdmission.thin(pool(70, 70, self, Health.ok()))).isEqualTo(new Admitted());
-    assertThat(SnapshotAdmission.thin(pool(71, 10, self, Health.ok())))
+    var self = new Pool.AutoExtendRule(70, 20, true, null);
+    assertThat(SnapshotAdmission.thin(pool(70, 70, self, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmission.thin(pool(71, 10, self, HealthStatus.ok())))
         .isEqualTo(
             new Refused(
                 "pool pool0's data is 71 % full, above the 70 % auto-extend threshold of"
                     + " LVM, so LVM rejects new snapshots",
                 List.of("extend the pool's data", "delete snapshots", "raise the threshold")));
-    assertThat(SnapshotAdmission.thin(pool(10, 71, self, Health.ok())))
+    assertThat(SnapshotAdmission.thin(pool(10, 71, self, HealthStatus.ok())))
         .isInstanceOfSatisfying(
             Refused.class,
             refused -> assertThat(refused.reason()).startsWith("pool pool0's metadata is 71 %"));
@@ -68,18 +68,18 @@ class SnapshotAdmissionTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Health.State.class)
-  void aPoolThatTakesNoWritesTakesNoSnapshot(Health.State state) {
+  @EnumSource(HealthStatus.State.class)
+  void aPoolThatTakesNoWritesTakesNoSnapshot(HealthStatus.State state) {
     var admitted =
-        Set.of(Health.State.OK, Health.State.UNKNOWN, Health.State.WARNING, Health.State.DEGRADED)
+        Set.of(HealthStatus.State.OK, HealthStatus.State.UNKNOWN, HealthStatus.State.WARNING, HealthStatus.State.DEGRADED)
             .contains(state);
-    assertThat(SnapshotAdmission.thin(pool(1, 1, null, new Health(state, "so it is"))))
+    assertThat(SnapshotAdmission.thin(pool(1, 1, null, new HealthStatus(state, "so it is"))))
         .isInstanceOf(admitted ? Admitted.class : Refused.class);
   }
 
   @Test
   void aPoolWithoutMetadataOfItsOwnIsAdmittedByItsData() {
-    var pool = pool(1, 1, null, Health.ok());
+    var pool = pool(1, 1, null, HealthStatus.ok());
     var without =
         new Pool(
             pool.uuid(),
@@ -99,7 +99,7 @@ class SnapshotAdmissionTest {
 
   @Test
   void aSystemWithoutLimitsTakesSnapshotsOverItsThreshold() {
-    var full = pool(90, 90, new Pool.SelfExtension(70, 20, true, null), Health.ok());
+    var full = pool(90, 90, new Pool.AutoExtendRule(70, 20, true, null), HealthStatus.ok());
     var own =
         new Pool(
             full.uuid(),
@@ -110,7 +110,7 @@ class SnapshotAdmissionTest {
             full.metadata(),
             full.unitBytes(),
             1,
-            full.selfExtension(),
+            full.autoExtend(),
             full.tags(),
             full.health(),
             Set.of());
@@ -170,7 +170,7 @@ class SnapshotAdmissionTest {
             snapshot("a", 97, "nightly", Set.of(), Set.of()),
             snapshot("b", 3, "nightly", Set.of(), Set.of()),
             snapshot("c", 2, "nightly", Set.of(), Set.of()));
-    var usage = new Usage(100 * GIB, 90 * GIB);
+    var usage = new SpaceUsage(100 * GIB, 90 * GIB);
     assertThat(SnapshotAdmission.minimumFree(usage, rule, trashed, wanted, POLICY, NOW))
         .isEqualTo(
             new DeleteFirst(
@@ -180,7 +180,7 @@ class SnapshotAdmissionTest {
 
   @Test
   void aThirdClassicSnapshotIsRefusedForWhatItCostsEachWrite() {
-    var group = new Usage(100 * GIB, 50 * GIB);
+    var group = new SpaceUsage(100 * GIB, 50 * GIB);
     var reserve = new Amount.Percent(5);
     var limit = SnapshotAdmission.CLASSIC_PER_ORIGIN;
     assertThat(SnapshotAdmission.classic("web", 1, limit, GIB, group, reserve))
@@ -197,7 +197,7 @@ class SnapshotAdmissionTest {
   void aStoreThatWouldTakeTheReserveIsRefused() {
     assertThat(
             SnapshotAdmission.classic(
-                "web", 0, 2, 46 * GIB, new Usage(100 * GIB, 50 * GIB), new Amount.Percent(5)))
+                "web", 0, 2, 46 * GIB, new SpaceUsage(100 * GIB, 50 * GIB), new Amount.Percent(5)))
         .isEqualTo(
             new Refused(
                 "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
@@ -248,7 +248,7 @@ class SnapshotAdmissionTest {
   private static Admission minimumFree(
       long usedGib, MinimumFree rule, List<SnapshotFacts> snapshots) {
     return SnapshotAdmission.minimumFree(
-        new Usage(100 * GIB, usedGib * GIB), rule, List.of(), snapshots, POLICY, NOW);
+        new SpaceUsage(100 * GIB, usedGib * GIB), rule, List.of(), snapshots, POLICY, NOW);
   }
 
   private static SnapshotFacts snapshot(
@@ -265,17 +265,17 @@ class SnapshotAdmissionTest {
   }
 
   private static Pool withMetadata(long sizeBytes, long usedBytes) {
-    return pool(new Usage(GIB, 0), new Usage(sizeBytes, usedBytes), null, Health.ok());
+    return pool(new SpaceUsage(GIB, 0), new SpaceUsage(sizeBytes, usedBytes), null, HealthStatus.ok());
   }
 
   private static Pool pool(
-      int data, int metadata, Pool.@Nullable SelfExtension self, Health health) {
+      int data, int metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
     return pool(
-        new Usage(100 * GIB, data * GIB), new Usage(100 * GIB, metadata * GIB), self, health);
+        new SpaceUsage(100 * GIB, data * GIB), new SpaceUsage(100 * GIB, metadata * GIB), self, health);
   }
 
   private static Pool pool(
-      Usage data, Usage metadata, Pool.@Nullable SelfExtension self, Health health) {
+      SpaceUsage data, SpaceUsage metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
     return new Pool(
         "p",
         "pool0",
@@ -308,7 +308,7 @@ class SnapshotAdmissionTest {
         false,
         false,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.SnapshotFacts.State;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Set;
 import java.util.SortedSet;
@@ -42,8 +42,8 @@ class SnapshotTagsTest {
   @Test
   void aSnapshotWhoseOriginTheSystemForgotStillKnowsItsVolume() {
     var tags = SnapshotTags.of(RUN, "v-1", new TreeSet<>());
-    tags.add(OwnTags.hold("audit"));
-    var facts = SnapshotTags.read(volume(tags, null, false, Health.ok()), false, false);
+    tags.add(VolumeTags.hold("audit"));
+    var facts = SnapshotTags.read(volume(tags, null, false, HealthStatus.ok()), false, false);
     assertThat(facts.volume()).isEqualTo("v-1");
     assertThat(facts.owner()).isEqualTo("nightly");
     assertThat(facts.holds()).containsExactly("audit");
@@ -54,16 +54,16 @@ class SnapshotTagsTest {
   void whatIsNotMarkedAsManagedBelongsToNobody() {
     var facts =
         SnapshotTags.read(
-            volume(tags("lumeo.policy=nightly"), "v-2", false, Health.ok()), false, false);
+            volume(tags("lumeo.policy=nightly"), "v-2", false, HealthStatus.ok()), false, false);
     assertThat(facts.owner()).isNull();
     assertThat(facts.volume()).isEqualTo("v-2");
-    assertThat(SnapshotTags.read(volume(tags(), null, false, Health.ok()), false, false).volume())
+    assertThat(SnapshotTags.read(volume(tags(), null, false, HealthStatus.ok()), false, false).volume())
         .isEmpty();
   }
 
   @Test
   void whatIsDoneWithASnapshotIsItsState() {
-    var invalid = new Health(Health.State.INVALID, "it overflowed");
+    var invalid = new HealthStatus(HealthStatus.State.INVALID, "it overflowed");
     assertThat(SnapshotTags.read(volume(tags(), null, true, invalid), true, true).states())
         .containsExactlyInAnyOrder(
             State.OPEN, State.MERGING, State.UNDER_INSPECTION, State.INVALID);
@@ -72,10 +72,10 @@ class SnapshotTagsTest {
   @Test
   void aCopySaysWhoseItIsAndWhereItCameFrom() {
     var run = new RunKey("web", Instant.ofEpochSecond(60));
-    var snapshot = volume(SnapshotTags.of(run, "v", tags("daily")), null, false, Health.ok());
+    var snapshot = volume(SnapshotTags.of(run, "v", tags("daily")), null, false, HealthStatus.ok());
     var facts = SnapshotTags.read(snapshot, false, false);
     var tags = SnapshotTags.ofCopy(facts, run, "web.on.backup");
-    tags.add(OwnTags.copiedFrom("alpha", "vg0/web"));
+    tags.add(VolumeTags.copiedFrom("alpha", "vg0/web"));
     assertThat(tags)
         .containsExactly(
             "lumeo.class=daily",
@@ -83,7 +83,7 @@ class SnapshotTagsTest {
             "lumeo.of=v",
             "lumeo.policy=web.on.backup",
             "lumeo.scheduled=60");
-    assertThat(OwnTags.copiedFromIn(tags)).contains("alpha:vg0/web");
+    assertThat(VolumeTags.copiedFromIn(tags)).contains("alpha:vg0/web");
     assertThat(SnapshotTags.isFrom("alpha", tags)).isTrue();
     assertThat(SnapshotTags.isFrom("alph", tags)).isFalse();
     assertThat(SnapshotTags.isFrom("alpha", tags())).isFalse();
@@ -94,7 +94,7 @@ class SnapshotTagsTest {
   }
 
   private static Volume volume(
-      SortedSet<String> tags, @Nullable String origin, boolean open, Health health) {
+      SortedSet<String> tags, @Nullable String origin, boolean open, HealthStatus health) {
     return new Volume(
         "s-1",
         "web-1",

@@ -2,8 +2,8 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 public record PoolReport(
     String name,
     String kind,
-    Usage data,
+    SpaceUsage data,
     Thresholds dataThresholds,
-    @Nullable Usage metadata,
+    @Nullable SpaceUsage metadata,
     Thresholds metadataThresholds,
-    Health health,
+    HealthStatus health,
     Status status,
     @Nullable Growth growth) {
 
@@ -32,7 +32,7 @@ public record PoolReport(
 
   /// Returns whether no space is left for writes. A fully allocated volume group does not count.
   boolean isFull() {
-    return health.state() == Health.State.OUT_OF_SPACE
+    return health.state() == HealthStatus.State.OUT_OF_SPACE
         || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);
   }
 

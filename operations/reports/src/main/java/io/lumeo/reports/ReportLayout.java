@@ -11,9 +11,9 @@ import io.lumeo.reports.ReportPage.Chart;
 import io.lumeo.reports.ReportPage.Figure;
 import io.lumeo.reports.ReportPage.Style;
 import io.lumeo.reports.ReportPage.Text;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -359,13 +359,13 @@ final class ReportLayout {
     return plain((bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
   }
 
-  private static Text bar(String label, @Nullable Usage usage, Thresholds thresholds) {
+  private static Text bar(String label, @Nullable SpaceUsage usage, Thresholds thresholds) {
     return usage == null
         ? plain(label + NONE)
         : new Text(label + use(usage), Style.of(thresholds.status(usage.ratio())), usage.ratio());
   }
 
-  private static String use(@Nullable Usage usage) {
+  private static String use(@Nullable SpaceUsage usage) {
     return usage == null
         ? NONE
         : "%s of %s (%s)"
@@ -376,7 +376,7 @@ final class ReportLayout {
   }
 
   /// The reason if the health is bad, else the status by the alerts.
-  private static Text health(Health health, Status status) {
+  private static Text health(HealthStatus health, Status status) {
     var word =
         (health.isOk() ? status.name() : health.state().name())
             .toLowerCase(Locale.ROOT)

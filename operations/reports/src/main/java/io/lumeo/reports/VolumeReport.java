@@ -2,9 +2,9 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +19,11 @@ public record VolumeReport(
     String name,
     Volume.Kind kind,
     long sizeBytes,
-    @Nullable Usage data,
+    @Nullable SpaceUsage data,
     @Nullable String mountPoint,
-    @Nullable Usage fileSystem,
+    @Nullable SpaceUsage fileSystem,
     Thresholds thresholds,
-    Health health,
+    HealthStatus health,
     Status status) {
 
   static final Comparator<VolumeReport> WORST_FIRST =

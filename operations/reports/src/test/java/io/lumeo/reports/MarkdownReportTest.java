@@ -10,8 +10,8 @@ import io.lumeo.alerts.Thresholds;
 import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -144,11 +144,11 @@ class MarkdownReportTest {
     return new PoolReport(
         name,
         "pool",
-        new Usage(100, used),
+        new SpaceUsage(100, used),
         levels,
-        new Usage(100, metadataUsed),
+        new SpaceUsage(100, metadataUsed),
         levels,
-        Health.ok(),
+        HealthStatus.ok(),
         Status.OK,
         growth);
   }

@@ -5,13 +5,13 @@ import io.lumeo.problem.Severity;
 import io.lumeo.reports.Growth.Band;
 import io.lumeo.reports.Growth.Full;
 import io.lumeo.reports.Growth.Point;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
@@ -198,7 +198,7 @@ final class SampleReport {
             "vg0",
             SampleTraits.VOLUME_GROUP,
             null,
-            new Usage(200 * GIB, 149 * GIB),
+            new SpaceUsage(200 * GIB, 149 * GIB),
             null);
     var thin =
         pool(
@@ -206,8 +206,8 @@ final class SampleReport {
             "pool0",
             SampleTraits.THIN_POOL,
             "vg-uuid",
-            new Usage(100 * GIB, 91 * GIB),
-            new Usage(GIB, GIB / 3));
+            new SpaceUsage(100 * GIB, 91 * GIB),
+            new SpaceUsage(GIB, GIB / 3));
     return new Inventory(
         "db1",
         NOW,
@@ -218,18 +218,18 @@ final class SampleReport {
                 volume,
                 "pool-uuid",
                 Volume.Kind.THIN,
-                new Usage(60 * GIB, 50 * GIB),
+                new SpaceUsage(60 * GIB, 50 * GIB),
                 "/srv/" + volume),
-            volume("snap", "vg-uuid", Volume.Kind.CLASSIC_SNAPSHOT, new Usage(GIB, GIB), null),
+            volume("snap", "vg-uuid", Volume.Kind.CLASSIC_SNAPSHOT, new SpaceUsage(GIB, GIB), null),
             volume("lost", "gone", Volume.Kind.OTHER, null, null),
-            volume("ts", "pool-uuid", Volume.Kind.THIN_SNAPSHOT, new Usage(60 * GIB, GIB), null)),
+            volume("ts", "pool-uuid", Volume.Kind.THIN_SNAPSHOT, new SpaceUsage(60 * GIB, GIB), null)),
         List.of(),
         List.of(
             "WARNING: Device /dev/sdc has size of 10 sectors which is smaller than 20 sectors."));
   }
 
   private static Pool pool(
-      String uuid, String name, PoolTraits traits, String parent, Usage data, Usage metadata) {
+      String uuid, String name, PoolTraits traits, String parent, SpaceUsage data, SpaceUsage metadata) {
     return new Pool(
         uuid,
         name,
@@ -241,12 +241,12 @@ final class SampleReport {
         1,
         null,
         Collections.emptySortedSet(),
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 
   private static Volume volume(
-      String name, String pool, Volume.Kind kind, Usage data, String mountPoint) {
+      String name, String pool, Volume.Kind kind, SpaceUsage data, String mountPoint) {
     return new Volume(
         name + "-uuid",
         name,
@@ -263,10 +263,10 @@ final class SampleReport {
         false,
         mountPoint == null
             ? null
-            : new FileSystem("xfs", null, mountPoint, new Usage(60 * GIB, 57 * GIB)),
+            : new FileSystemInfo("xfs", null, mountPoint, new SpaceUsage(60 * GIB, 57 * GIB)),
         kind == Volume.Kind.CLASSIC_SNAPSHOT
-            ? new Health(Health.State.INVALID, "its store overflowed and its content is lost")
-            : Health.ok(),
+            ? new HealthStatus(HealthStatus.State.INVALID, "its store overflowed and its content is lost")
+            : HealthStatus.ok(),
         Set.of());
   }
 }

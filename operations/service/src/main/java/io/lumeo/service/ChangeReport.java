@@ -2,7 +2,7 @@ package io.lumeo.service;
 
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public record ChangeReport(
   }
 
   /// Empty in a dry run.
-  public List<Outcome> outcomes() {
+  public List<PlanOutcome> outcomes() {
     return results.stream().flatMap(result -> result.outcome().stream()).toList();
   }
 }

@@ -1,10 +1,10 @@
 package io.lumeo.service;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 
 /// Rows collected from several hosts, some of which may be unreachable.
 ///
 /// @param answered the number of hosts that responded
 /// @param failures one for each unreachable host
-public record HostResults<T>(List<T> rows, int answered, List<StorageFailure> failures) {}
+public record HostResults<T>(List<T> rows, int answered, List<StorageSystemException> failures) {}

@@ -3,7 +3,7 @@ package io.lumeo.service;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -14,4 +14,4 @@ import java.util.function.Function;
 public record OpenSystem(
     HostSetup host,
     Optional<Configuration> configuration,
-    Function<Inventory, NameResolver> naming) {}
+    Function<Inventory, VolumeNameResolver> naming) {}

@@ -2,7 +2,7 @@ package io.lumeo.service;
 
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.RunReport;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ public record OperationResult(
     Status status,
     String message,
     List<List<String>> commands,
-    @Nullable StorageFailure cause) {
+    @Nullable StorageSystemException cause) {
   /// How an operation ended.
   public enum Status {
     DONE,

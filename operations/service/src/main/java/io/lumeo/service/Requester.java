@@ -1,6 +1,6 @@
 package io.lumeo.service;
 
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -58,7 +58,7 @@ public interface Requester {
   /// Checks that the caller may read a snapshot of a volume other than the one being changed.
   ///
   /// @throws IOException if access is denied
-  default void requireAccess(Address snapshot) throws IOException {}
+  default void requireAccess(StorageAddress snapshot) throws IOException {}
 
   /// Reports whether the service audits the outcome from now on, so that the caller does not.
   default void audited(boolean isAudited) {}

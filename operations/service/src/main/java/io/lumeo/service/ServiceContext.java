@@ -11,10 +11,10 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -42,27 +42,27 @@ public interface ServiceContext {
 
   /// Opens a system for changes, without contacting it.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  OpenSystem open(String system) throws StorageFailure, IOException;
+  OpenSystem open(String system) throws StorageSystemException, IOException;
 
   /// Opens a host of a configuration, without contacting it.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  HostSetup open(Configuration configuration, HostSettings host) throws StorageFailure, IOException;
+  HostSetup open(Configuration configuration, HostSettings host) throws StorageSystemException, IOException;
 
   /// Runs a query on a system and a recent inventory of it.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException;
+  <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException;
 
   /// Reads a system that must be listed in a configuration, as policies require.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  NameResolver readConfigured(String system) throws StorageFailure, IOException;
+  VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException;
 
   /// The hosts that the request selects.
   ///
@@ -71,11 +71,11 @@ public interface ServiceContext {
 
   /// Collects rows from the inventory and the forecasts of each selected host.
   ///
-  /// @throws StorageFailure if the only selected host is unreachable
+  /// @throws StorageSystemException if the only selected host is unreachable
   /// @throws IOException if the configuration or the state database cannot be read
   <T> HostResults<T> survey(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
-      throws StorageFailure, IOException;
+      throws StorageSystemException, IOException;
 
   /// The configuration that covers a system.
   ///
@@ -85,10 +85,10 @@ public interface ServiceContext {
   /// Runs a query on the state database.
   ///
   /// @param component whose tables are needed, such as `runs`
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
   <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageFailure, IOException;
+      throws StorageSystemException, IOException;
 
   /// The change pipeline, which writes to the audit log of the configuration if there is one.
   ChangeService changes(Optional<Configuration> configuration);
@@ -107,7 +107,7 @@ public interface ServiceContext {
   void changed(String host);
 
   /// The name of a volume or snapshot in results.
-  String displayName(NameResolver names, Volume volume);
+  String displayName(VolumeNameResolver names, Volume volume);
 
   /// The options that make a remedy's command select the same system.
   ///
@@ -160,9 +160,9 @@ public interface ServiceContext {
   interface SystemQuery<T> {
     /// Runs the query.
     ///
-    /// @throws StorageFailure if the system reports an error
+    /// @throws StorageSystemException if the system reports an error
     /// @throws IOException if local I/O fails
-    T run(StorageSystem system, NameResolver names) throws StorageFailure, IOException;
+    T run(StorageSystem system, VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
   /// A query of the state database, which is empty if no agent has written it yet.
@@ -170,8 +170,8 @@ public interface ServiceContext {
   interface StateQuery<T> {
     /// Runs the query.
     ///
-    /// @throws StorageFailure if the state query fails
+    /// @throws StorageSystemException if the state query fails
     /// @throws IOException if the configuration or the state database cannot be read
-    T run(Optional<Database> database) throws StorageFailure, IOException;
+    T run(Optional<Database> database) throws StorageSystemException, IOException;
   }
 }

@@ -8,10 +8,10 @@ import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.NewVolume;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.testing.MemorySystem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ public abstract class ServiceFixture implements Requester {
   }
 
   @BeforeEach
-  protected void configure() throws StorageFailure, IOException {
+  protected void configure() throws StorageSystemException, IOException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
@@ -90,23 +90,23 @@ public abstract class ServiceFixture implements Requester {
     return true;
   }
 
-  protected static Address at(String path) {
-    return new Address("a", path);
+  protected static StorageAddress at(String path) {
+    return new StorageAddress("a", path);
   }
 
-  protected ChangeReport create(String name) throws StorageFailure, IOException {
+  protected ChangeReport create(String name) throws StorageSystemException, IOException {
     return new VolumeService(context)
         .create(
             new NewVolume(
                 at("vg/thin"), name, 64 * MIB, List.of(), null, null, null, new TreeMap<>()));
   }
 
-  protected void snapshot(String name) throws StorageFailure, IOException {
+  protected void snapshot(String name) throws StorageSystemException, IOException {
     new SnapshotService(context)
         .create("a", List.of(new NewSnapshot("db", name, null, true, true, List.of())));
   }
 
-  protected NameResolver names(String system) throws StorageFailure, IOException {
+  protected VolumeNameResolver names(String system) throws StorageSystemException, IOException {
     return context.read(system, (_, names) -> names);
   }
 }

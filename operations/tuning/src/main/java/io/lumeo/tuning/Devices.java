@@ -1,8 +1,8 @@
 package io.lumeo.tuning;
 
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -24,11 +24,11 @@ final class Devices {
   }
 
   /// The devices of a group.
-  static List<String> of(HostCommands host, String group) throws StorageFailure {
+  static List<String> of(HostCommands host, String group) throws StorageSystemException {
     var devices =
         Leftover.run(host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(Devices::isPath)) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           ("LVM on %s did not report the devices of volume group %s; restore any missing"
               + " device first")
               .formatted(host.host(), group));

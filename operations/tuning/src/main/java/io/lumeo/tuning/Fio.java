@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 
@@ -16,11 +16,11 @@ record Fio(HostCommands host) {
   private static final String SEED = "--randseed=20";
 
   /// Checks that fio is installed.
-  void check() throws StorageFailure {
+  void check() throws StorageSystemException {
     try {
       host.expectSuccess(HostCommand.of("fio", "--version"));
-    } catch (StorageFailure.CommandFailed missing) {
-      throw new StorageFailure.Unsupported(
+    } catch (StorageSystemException.CommandFailed missing) {
+      throw new StorageSystemException.Unsupported(
           "fio is not available on %s; install fio first (%s)"
               .formatted(host.host(), missing.getMessage()));
     }
@@ -30,7 +30,7 @@ record Fio(HostCommands host) {
   ///
   /// @param totalBytes how much is written or read, at most once each place
   Figures run(Workload workload, String device, long totalBytes, Effort effort)
-      throws StorageFailure {
+      throws StorageSystemException {
     var command =
         HostCommand.of(arguments(workload, device, totalBytes, effort))
             .withTimeout(effort.longest().plus(SLACK));
@@ -40,7 +40,7 @@ record Fio(HostCommands host) {
     }
     return FioReport.parse(result.stdout(), workload)
         .orElseThrow(() ->
-            new StorageFailure.CommandFailed(
+            new StorageSystemException.CommandFailed(
                 "fio on %s reported no result for %s on %s: %s"
                     .formatted(host.host(), workload.label(), device, result.errorLine())));
   }

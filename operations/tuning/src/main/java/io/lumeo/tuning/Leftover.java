@@ -3,7 +3,7 @@ package io.lumeo.tuning;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -39,7 +39,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   /// Lists all tagged objects in removal order.
-  static List<Leftover> find(HostCommands host) throws StorageFailure {
+  static List<Leftover> find(HostCommands host) throws StorageSystemException {
     var found = new ArrayList<Leftover>();
     for (var line : report(host, "lvs", "lv_tags", "lv_uuid,lv_full_name,lv_layout,lv_role")) {
       found.add(new Leftover(kind(line[2], line[3]), line[0], line[1], List.of()));
@@ -58,7 +58,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   private static List<String[]> report(
-      HostCommands host, String command, String tags, String fields) throws StorageFailure {
+      HostCommands host, String command, String tags, String fields) throws StorageSystemException {
     var columns = fields.split(",", -1).length;
     var select = tags + "={\"" + TAG + "\"}";
     return run(
@@ -80,7 +80,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   /// Removes it if it is unchanged: LVM selects by uuid and tag, and refuses open volumes.
-  void remove(HostCommands host) throws StorageFailure {
+  void remove(HostCommands host) throws StorageSystemException {
     switch (kind) {
       case POOL -> {
         checkNobodyElse(host);
@@ -98,16 +98,16 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     }
   }
 
-  private void removeVolume(HostCommands host) throws StorageFailure {
+  private void removeVolume(HostCommands host) throws StorageSystemException {
     run(host, "lvremove", "-y", "--select", "lv_uuid=%s && lv_tags={\"%s\"}".formatted(uuid, TAG));
   }
 
   /// Removing a pool removes its content, so it must hold nothing foreign.
-  private void checkNobodyElse(HostCommands host) throws StorageFailure {
+  private void checkNobodyElse(HostCommands host) throws StorageSystemException {
     var inside =
         run(host, "lvs", "--noheadings", "-o", "lv_full_name", "--select", "pool_lv_uuid=" + uuid);
     if (!inside.isEmpty()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot remove scratch pool %s: it contains %s, which no benchmark created"
               .formatted(name, String.join(", ", inside)));
     }
@@ -115,7 +115,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
 
   /// Runs an LVM command, and returns the lines of its output that are not blank.
   static List<String> run(HostCommands host, String command, String... arguments)
-      throws StorageFailure {
+      throws StorageSystemException {
     var output = host.expectSuccess(HostCommand.of(LvmCommand.of(command, arguments)));
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }

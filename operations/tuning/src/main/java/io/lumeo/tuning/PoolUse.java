@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.regex.Pattern;
 
 /// The exact data and metadata usage of a scratch pool, from the kernel.
@@ -11,11 +11,11 @@ record PoolUse(long dataBytes, long metadataBytes) {
   private static final Pattern STATUS =
       Pattern.compile("thin-pool \\d+ (\\d{1,15})/\\d+ (\\d{1,15})/\\d+ ");
 
-  static PoolUse read(HostCommands host, Scratch pool, long chunkBytes) throws StorageFailure {
+  static PoolUse read(HostCommands host, Scratch pool, long chunkBytes) throws StorageSystemException {
     var command = HostCommand.of("dmsetup", "status", pool.poolDevice());
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "the kernel on %s did not report the usage of pool %s"
               .formatted(host.host(), pool.fullName()));
     }

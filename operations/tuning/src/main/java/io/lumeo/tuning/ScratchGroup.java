@@ -6,10 +6,10 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Partial;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.PartiallyApplied;
+import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -56,7 +56,7 @@ final class ScratchGroup implements AutoCloseable {
   /// @param neededBytes the benchmark's peak space usage
   /// @throws Refused if a device is not empty
   static ScratchGroup open(HostCommands host, Place place, long neededBytes, Consent consent)
-      throws StorageFailure {
+      throws StorageSystemException {
     return switch (place) {
       case Place.Group(var name) -> in(host, name, neededBytes, consent);
       case Place.Devices(var paths, var fast) -> on(host, paths, fast, neededBytes, consent);
@@ -66,7 +66,7 @@ final class ScratchGroup implements AutoCloseable {
   // --- existing volume group
 
   private static ScratchGroup in(HostCommands host, String name, long neededBytes, Consent consent)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (!GROUP.matcher(name).matches()) {
       throw new Refused("invalid volume group name '%s'".formatted(name));
     }
@@ -74,14 +74,14 @@ final class ScratchGroup implements AutoCloseable {
     var result = host.run(sizes);
     if (!result.succeeded()) {
       throw result.stderr().contains("\"%s\" not found".formatted(name))
-          ? new StorageFailure.NotFound(
+          ? new StorageSystemException.NotFound(
               "volume group %s does not exist on %s; list volume groups with `vgs`"
                   .formatted(name, host.host()))
           : host.failed(sizes, result);
     }
     var words = result.stdout().strip().split("\t", -1);
     if (words.length != 2 || !Arrays.stream(words).allMatch(word -> word.matches("[0-9]{1,18}"))) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "LVM did not report the size of volume group %s on %s".formatted(name, host.host()));
     }
     checkRoom(name, Long.parseLong(words[0]), Long.parseLong(words[1]), neededBytes);
@@ -112,7 +112,7 @@ final class ScratchGroup implements AutoCloseable {
       Optional<String> fast,
       long neededBytes,
       Consent consent)
-      throws StorageFailure {
+      throws StorageSystemException {
     var all = new ArrayList<>(paths);
     fast.ifPresent(all::add);
     for (var device : all) {
@@ -130,14 +130,14 @@ final class ScratchGroup implements AutoCloseable {
     try {
       bench.checkRoomOnDevices(neededBytes);
       return bench;
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       try (bench) {
         throw failure;
       }
     }
   }
 
-  private void checkRoomOnDevices(long neededBytes) throws StorageFailure {
+  private void checkRoomOnDevices(long neededBytes) throws StorageSystemException {
     var free = host.expectSuccess(lvm("vgs", "--noheadings", "-o", "vg_free", group)).strip();
     long usable = free.matches("[0-9]{1,18}") ? Long.parseLong(free) : 0;
     if (neededBytes > usable) {
@@ -150,10 +150,10 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   /// Checks that a device has no file system, partition table or LVM signature.
-  private static void checkEmpty(HostCommands host, String device) throws StorageFailure {
+  private static void checkEmpty(HostCommands host, String device) throws StorageSystemException {
     Devices.check(device);
     if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
@@ -165,9 +165,9 @@ final class ScratchGroup implements AutoCloseable {
     }
   }
 
-  private static void ask(Consent consent, String what) throws StorageFailure {
+  private static void ask(Consent consent, String what) throws StorageSystemException {
     if (!consent.isGiven(what)) {
-      throw new StorageFailure.Cancelled("not confirmed: " + what + "; nothing was changed");
+      throw new StorageSystemException.Cancelled("not confirmed: " + what + "; nothing was changed");
     }
   }
 
@@ -183,12 +183,12 @@ final class ScratchGroup implements AutoCloseable {
     return fast.isPresent();
   }
 
-  Scratch linear(long bytes) throws StorageFailure {
+  Scratch linear(long bytes) throws StorageSystemException {
     return create("linear", List.of("--type", "linear", "-L", size(bytes)), devices);
   }
 
   /// Across all devices.
-  Scratch striped(long bytes) throws StorageFailure {
+  Scratch striped(long bytes) throws StorageSystemException {
     return create(
         "striped",
         List.of("--type", "striped", "-i", Integer.toString(devices.size()), "-L", size(bytes)),
@@ -196,13 +196,13 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   /// A mirror on two devices. The initial sync is skipped, since only written data is read.
-  Scratch mirrored(long bytes) throws StorageFailure {
+  Scratch mirrored(long bytes) throws StorageSystemException {
     return create(
         "mirrored", List.of("--type", "raid1", "-m", "1", "--nosync", "-L", size(bytes)), devices);
   }
 
   /// @param metadataBytes at least 2 MiB
-  Scratch pool(long bytes, long chunkBytes, long metadataBytes) throws StorageFailure {
+  Scratch pool(long bytes, long chunkBytes, long metadataBytes) throws StorageSystemException {
     var options = new ArrayList<>(List.of("--type", "thin-pool", "-L", size(bytes)));
     options.addAll(List.of("-c", size(chunkBytes), "--poolmetadatasize", size(metadataBytes)));
     return create("pool", options, devices);
@@ -210,7 +210,7 @@ final class ScratchGroup implements AutoCloseable {
 
   /// Creates a thin pool with its metadata on the fast device.
   Scratch poolWithFastMetadata(long bytes, long chunkBytes, long metadataBytes)
-      throws StorageFailure {
+      throws StorageSystemException {
     var metadata =
         create(
             "meta",
@@ -226,20 +226,20 @@ final class ScratchGroup implements AutoCloseable {
     return data;
   }
 
-  Scratch thin(Scratch pool, long bytes) throws StorageFailure {
+  Scratch thin(Scratch pool, long bytes) throws StorageSystemException {
     return create(
         "thin", List.of("--type", "thin", "-V", size(bytes), "--thinpool", pool.name()), List.of());
   }
 
-  Scratch thinSnapshot(Scratch of) throws StorageFailure {
+  Scratch thinSnapshot(Scratch of) throws StorageSystemException {
     return snapshot("snap", List.of("-kn"), of);
   }
 
-  Scratch classicSnapshot(Scratch of, long storeBytes) throws StorageFailure {
+  Scratch classicSnapshot(Scratch of, long storeBytes) throws StorageSystemException {
     return snapshot("cow", List.of("-L", size(storeBytes)), of);
   }
 
-  private Scratch snapshot(String what, List<String> options, Scratch of) throws StorageFailure {
+  private Scratch snapshot(String what, List<String> options, Scratch of) throws StorageSystemException {
     var snapshot = next(what);
     var all = new ArrayList<>(List.of("-y", "-s"));
     all.addAll(options);
@@ -248,7 +248,7 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   private Scratch create(String what, List<String> arguments, List<String> where)
-      throws StorageFailure {
+      throws StorageSystemException {
     var scratch = next(what);
     var all = new ArrayList<>(List.of("-y", "-n", scratch.name(), "--addtag", Leftover.TAG));
     all.addAll(arguments);
@@ -257,7 +257,7 @@ final class ScratchGroup implements AutoCloseable {
     return lvcreate(scratch, all);
   }
 
-  private Scratch lvcreate(Scratch scratch, List<String> arguments) throws StorageFailure {
+  private Scratch lvcreate(Scratch scratch, List<String> arguments) throws StorageSystemException {
     host.expectSuccess(HostCommand.of(LvmCommand.of("lvcreate", arguments)));
     there.add(scratch.fullName());
     return scratch;
@@ -280,31 +280,31 @@ final class ScratchGroup implements AutoCloseable {
   // --- removal
 
   /// Removes all scratch volumes but keeps the volume group.
-  void clear() throws StorageFailure {
+  void clear() throws StorageSystemException {
     removeAll(kind -> kind != Leftover.Kind.GROUP);
   }
 
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       removeAll(_ -> true);
     }
   }
 
-  private void removeAll(Predicate<Leftover.Kind> wanted) throws StorageFailure {
-    var failures = new ArrayList<StorageFailure>();
+  private void removeAll(Predicate<Leftover.Kind> wanted) throws StorageSystemException {
+    var failures = new ArrayList<StorageSystemException>();
     for (var leftover : ours()) {
       if (wanted.test(leftover.kind())) {
         try {
           leftover.remove(host);
           there.remove(leftover.name());
-        } catch (StorageFailure failure) {
+        } catch (StorageSystemException failure) {
           failures.add(failure);
         }
       }
     }
     if (!failures.isEmpty()) {
-      throw new Partial(
+      throw new PartiallyApplied(
           ("cannot remove the scratch volumes in volume group %s on %s: %s; `lvs -S"
               + " 'lv_tags={\"%s\"}'` lists them, and the next benchmark removes them")
               .formatted(group, host.host(), failures.getFirst().getMessage(), Leftover.TAG),
@@ -324,7 +324,7 @@ final class ScratchGroup implements AutoCloseable {
 
   /// Our volumes as LVM lists them. A list that lacks one we created is an error, not proof that
   /// nothing is left.
-  private List<Leftover> ours() throws StorageFailure {
+  private List<Leftover> ours() throws StorageSystemException {
     var found =
         Leftover.find(host).stream()
             .filter(leftover ->
@@ -334,7 +334,7 @@ final class ScratchGroup implements AutoCloseable {
     var missing = new LinkedHashSet<>(there);
     found.forEach(leftover -> missing.remove(leftover.name()));
     if (!missing.isEmpty()) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           ("LVM on %s does not list %s, which the benchmark created; check for volumes with"
               + " the tag %s")
               .formatted(host.host(), String.join(", ", missing), Leftover.TAG));

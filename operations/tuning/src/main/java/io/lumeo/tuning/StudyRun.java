@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ final class StudyRun {
 
   /// Measures a workload over the whole region.
   SortedMap<String, Double> run(Map<String, String> parameters, Workload workload, Scratch volume)
-      throws StorageFailure {
+      throws StorageSystemException {
     return run(parameters, workload, volume, effort.regionBytes());
   }
 
@@ -45,7 +45,7 @@ final class StudyRun {
   /// @return the metrics, to which the caller may add
   SortedMap<String, Double> run(
       Map<String, String> parameters, Workload workload, Scratch volume, long totalBytes)
-      throws StorageFailure {
+      throws StorageSystemException {
     var with = new TreeMap<>(parameters);
     with.put("workload", workload.label());
     step(with);
@@ -57,9 +57,9 @@ final class StudyRun {
     return named;
   }
 
-  private void step(SortedMap<String, String> with) throws StorageFailure {
+  private void step(SortedMap<String, String> with) throws StorageSystemException {
     if (progress.isCancelled()) {
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "benchmark %s was stopped after %d of %d measurements; no results were saved"
               .formatted(kind, done, total));
     }

@@ -5,7 +5,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,21 +63,21 @@ public final class Tuner {
 
   /// Lists the scratch volumes, pools and volume groups left by earlier benchmarks.
   ///
-  /// @throws StorageFailure if an LVM command fails
-  public List<String> leftovers() throws StorageFailure {
+  /// @throws StorageSystemException if an LVM command fails
+  public List<String> leftovers() throws StorageSystemException {
     return Leftover.find(host).stream().map(Leftover::name).toList();
   }
 
   /// Removes the leftovers.
   ///
-  /// @throws StorageFailure if one is in use or an LVM command fails
-  public void removeLeftovers() throws StorageFailure {
+  /// @throws StorageSystemException if one is in use or an LVM command fails
+  public void removeLeftovers() throws StorageSystemException {
     for (var leftover : Leftover.find(host)) {
       leftover.remove(host);
     }
   }
 
-  private void begin() throws StorageFailure {
+  private void begin() throws StorageSystemException {
     fio.check();
     var left = leftovers();
     if (left.isEmpty()) {
@@ -87,7 +87,7 @@ public final class Tuner {
         "remove the leftovers of an earlier benchmark on %s: %s"
             .formatted(host.host(), String.join(", ", left));
     if (!consent.isGiven(what)) {
-      throw new StorageFailure.Busy(
+      throw new StorageSystemException.Busy(
           "an earlier benchmark left %s on %s, or is still running; remove them first"
               .formatted(String.join(", ", left), host.host()));
     }
@@ -117,10 +117,10 @@ public final class Tuner {
   /// Compares thin pools with different chunk sizes.
   ///
   /// @param chunkBytes the candidates: multiples of 64 KiB up to 1 GiB
-  /// @throws StorageFailure.Refused if a device is not empty
-  /// @throws StorageFailure.OutOfSpace if there is not enough free space
-  /// @throws StorageFailure.Cancelled if the user declines or cancels
-  public Study chunkSize(Place place, List<Long> chunkBytes, Effort effort) throws StorageFailure {
+  /// @throws StorageSystemException.Refused if a device is not empty
+  /// @throws StorageSystemException.OutOfSpace if there is not enough free space
+  /// @throws StorageSystemException.Cancelled if the user declines or cancels
+  public Study chunkSize(Place place, List<Long> chunkBytes, Effort effort) throws StorageSystemException {
     checkChunks(chunkBytes);
     begin();
     long poolBytes = 3 * effort.regionBytes() + SLACK_BYTES;
@@ -139,17 +139,17 @@ public final class Tuner {
     return end(study, CHUNK_SIZE, ChunkSizeAdvice::of);
   }
 
-  private static void checkChunks(List<Long> chunkBytes) throws StorageFailure {
+  private static void checkChunks(List<Long> chunkBytes) throws StorageSystemException {
     if (chunkBytes.size() < 2
         || !chunkBytes.stream()
             .allMatch(chunk -> chunk > 0 && chunk % (64 << 10) == 0 && chunk <= 1 << 30)) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "specify at least two chunk sizes, in multiples of 64 KiB up to 1 GiB");
     }
   }
 
   private void chunk(ScratchGroup group, StudyRun study, long chunk, long poolBytes, Effort effort)
-      throws StorageFailure {
+      throws StorageSystemException {
     var with = Map.of("chunk", Words.chunk(chunk));
     long some = effort.regionBytes() / RANDOM_SHARE;
     var pool = group.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
@@ -171,8 +171,8 @@ public final class Tuner {
 
   /// Measures random writes with zero, one and two snapshots of each kind.
   ///
-  /// @throws StorageFailure as [#chunkSize]
-  public Study snapshotCost(Place place, Effort effort) throws StorageFailure {
+  /// @throws StorageSystemException as [#chunkSize]
+  public Study snapshotCost(Place place, Effort effort) throws StorageSystemException {
     begin();
     long region = effort.regionBytes();
     long store = region + region / 8 + SLACK_BYTES;
@@ -196,13 +196,13 @@ public final class Tuner {
 
   @FunctionalInterface
   private interface VolumeMaker {
-    Scratch make() throws StorageFailure;
+    Scratch make() throws StorageSystemException;
   }
 
   /// Fills the volume first, so that provisioning does not affect the comparison.
   private static void writes(
       StudyRun study, String kind, Scratch volume, long region, VolumeMaker snapshot)
-      throws StorageFailure {
+      throws StorageSystemException {
     long some = region / RANDOM_SHARE;
     study.run(Map.of("snapshot", kind, "snapshots", "0"), Workload.WRITE_SEQUENTIAL, volume);
     for (int snapshots = 0; snapshots <= 2; snapshots++) {
@@ -220,8 +220,8 @@ public final class Tuner {
   /// Compares linear, striped and mirrored volumes as far as there are devices for them, a thin
   /// volume, and one whose pool has its metadata on a faster device.
   ///
-  /// @throws StorageFailure as [#chunkSize]
-  public Study layout(Place place, Effort effort) throws StorageFailure {
+  /// @throws StorageSystemException as [#chunkSize]
+  public Study layout(Place place, Effort effort) throws StorageSystemException {
     begin();
     long region = effort.regionBytes();
     long needed = 2 * region + 3 * LEAST_METADATA_BYTES + 3 * SLACK_BYTES;
@@ -262,7 +262,7 @@ public final class Tuner {
     return layouts;
   }
 
-  private static void layout(StudyRun study, Layout layout, long some) throws StorageFailure {
+  private static void layout(StudyRun study, Layout layout, long some) throws StorageSystemException {
     var volume = layout.maker().make();
     var with = Map.of("layout", layout.name());
     study.run(with, Workload.WRITE_SEQUENTIAL, volume);

@@ -8,7 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class TunerTest {
   }
 
   @Test
-  void chunksAreComparedAndTheResultsKept() throws StorageFailure {
+  void chunksAreComparedAndTheResultsKept() throws StorageSystemException {
     var study = tuner().chunkSize(VG, CHUNKS, LITTLE);
     assertThat(study.results()).hasSize(2 * 5);
     assertThat(study.results())
@@ -95,7 +95,7 @@ class TunerTest {
   }
 
   @Test
-  void snapshotsOfBothKindsAreCompared() throws StorageFailure {
+  void snapshotsOfBothKindsAreCompared() throws StorageSystemException {
     var study = tuner().snapshotCost(VG, LITTLE);
     assertThat(study.results()).hasSize(2 * 7);
     assertThat(study.recommendations())
@@ -106,7 +106,7 @@ class TunerTest {
   }
 
   @Test
-  void layoutsAreComparedOnDevicesOfTheirOwn() throws StorageFailure {
+  void layoutsAreComparedOnDevicesOfTheirOwn() throws StorageSystemException {
     var study = tuner().layout(DEVICES, LITTLE);
     assertThat(study.results())
         .extracting(result -> result.parameters().get("layout"))
@@ -120,7 +120,7 @@ class TunerTest {
   }
 
   @Test
-  void onOneDeviceThereIsNoStriping() throws StorageFailure {
+  void onOneDeviceThereIsNoStriping() throws StorageSystemException {
     var place = new Place.Devices(List.of("/dev/sdc"), Optional.empty());
     assertThat(tuner().layout(place, LITTLE).results())
         .extracting(result -> result.parameters().get("layout"))
@@ -136,7 +136,7 @@ class TunerTest {
       var commands = ScriptedCommands.answering(host);
       assertThatThrownBy(
               () -> tuner(commands, false, ProgressMonitor.none()).chunkSize(place, CHUNKS, LITTLE))
-          .isInstanceOf(StorageFailure.Cancelled.class)
+          .isInstanceOf(StorageSystemException.Cancelled.class)
           .hasMessageContaining("nothing was changed");
       assertThat(commands.ran())
           .noneMatch(command ->
@@ -148,7 +148,7 @@ class TunerTest {
   void aDeviceThatIsNotEmptyIsRefused() {
     host.signatures.put("/dev/sdd", "ext4");
     assertThatThrownBy(() -> tuner().layout(DEVICES, LITTLE))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("/dev/sdd on scripted is not empty")
         .hasMessageContaining("ext4");
     assertThat(questions).isEmpty();
@@ -158,16 +158,16 @@ class TunerTest {
   @Test
   void whatIsNoDeviceOrGroupIsRefused() {
     assertThatThrownBy(() -> tuner().layout(on("/dev/../etc/passwd"), LITTLE))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
     assertThatThrownBy(() -> tuner().layout(on("sdc; reboot"), LITTLE))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
     assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
-        .isInstanceOf(StorageFailure.NotFound.class)
+        .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessageContaining("block device /dev/none does not exist");
     assertThatThrownBy(() -> tuner().layout(new Place.Group("-x y"), LITTLE))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
     assertThatThrownBy(() -> tuner().layout(new Place.Group("none"), LITTLE))
-        .isInstanceOf(StorageFailure.NotFound.class)
+        .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
     assertThatThrownBy(() -> new Place.Devices(List.of(), Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class);
@@ -181,7 +181,7 @@ class TunerTest {
   void aGroupKeepsItsReserve() {
     host.vgFree = Long.toString(5L << 30);
     assertThatThrownBy(() -> tuner().chunkSize(VG, CHUNKS, LITTLE))
-        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
         .hasMessageContaining("5 % of its size must stay free");
     assertThat(host.isAsBefore()).isTrue();
   }
@@ -190,7 +190,7 @@ class TunerTest {
   void devicesThatAreTooSmallAreGivenBack() {
     host.vgFree = Long.toString(1 << 20);
     assertThatThrownBy(() -> tuner().chunkSize(DEVICES, CHUNKS, LITTLE))
-        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
         .hasMessageContaining("the devices have 1 MiB");
     assertThat(host.isAsBefore()).isTrue();
   }
@@ -199,7 +199,7 @@ class TunerTest {
   void chunksThatThePoolCannotHaveAreRefused() {
     for (var chunks : List.of(List.of(64L << 10), List.of(64L << 10, 100_000L), List.of(0L, 1L))) {
       assertThatThrownBy(() -> tuner().chunkSize(VG, chunks, LITTLE))
-          .isInstanceOf(StorageFailure.Refused.class)
+          .isInstanceOf(StorageSystemException.Refused.class)
           .hasMessageContaining("multiples of 64 KiB");
     }
     assertThatThrownBy(() -> new Effort(1, Duration.ofSeconds(1), 1))
@@ -210,7 +210,7 @@ class TunerTest {
   void withoutFioNothingIsBegun() {
     host.fioVersion = "";
     assertThatThrownBy(() -> tuner().snapshotCost(VG, LITTLE))
-        .isInstanceOf(StorageFailure.Unsupported.class)
+        .isInstanceOf(StorageSystemException.Unsupported.class)
         .hasMessageContaining("install fio");
   }
 
@@ -236,14 +236,14 @@ class TunerTest {
         };
     assertThatThrownBy(
             () -> tuner(ScriptedCommands.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
-        .isInstanceOf(StorageFailure.Cancelled.class)
+        .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("after 7 of 20 measurements");
     assertThat(host.isAsBefore()).isTrue();
     assertThat(baseline.find("chunk-size", "scripted")).isEmpty();
   }
 
   @Test
-  void whatAKilledStudyLeftIsRemovedByTheNext() throws StorageFailure {
+  void whatAKilledStudyLeftIsRemovedByTheNext() throws StorageSystemException {
     leave();
     assertThat(tuner().leftovers())
         .containsExactly("vg/lumeo_tune_snap3", "vg/lumeo_tune_thin2", "vg/lumeo_tune_pool1");
@@ -259,7 +259,7 @@ class TunerTest {
     assertThatThrownBy(() ->
             tuner(ScriptedCommands.answering(host), false, ProgressMonitor.none())
                 .snapshotCost(VG, LITTLE))
-        .isInstanceOf(StorageFailure.Busy.class)
+        .isInstanceOf(StorageSystemException.Busy.class)
         .hasMessageContaining("lumeo_tune_pool1");
     assertThat(host.volumes).hasSize(4);
   }
@@ -280,7 +280,7 @@ class TunerTest {
     leave();
     add("v94", "precious", "thin,sparse", "public", "lumeo_tune_pool1", false);
     assertThatThrownBy(() -> tuner().removeLeftovers())
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("it contains vg/precious, which no benchmark created");
     assertThat(host.volumes).containsKeys("v91", "v94");
   }
@@ -288,7 +288,7 @@ class TunerTest {
   /// After any failure the host is either restored, or the leftovers are reported and the next
   /// benchmark removes them.
   @SeededTest
-  void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageFailure {
+  void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageSystemException {
     for (int i = 0; i < 5; i++) {
       var unreliable = ScriptedCommands.answering(host).unreliable(random, 0.03);
       var kept = new ArrayList<TuningResult>();
@@ -299,7 +299,7 @@ class TunerTest {
                 ? tuner(unreliable, true, ProgressMonitor.none()).layout(place, LITTLE).results()
                 : tuner(unreliable, true, ProgressMonitor.none()).snapshotCost(place, LITTLE).results());
         assertThat(host.isAsBefore()).isTrue();
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         assertThat(unreliable.happened()).as(failure.getMessage()).isNotEmpty();
         assertThat(kept).isEmpty();
       } finally {

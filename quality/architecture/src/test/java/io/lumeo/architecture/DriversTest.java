@@ -75,11 +75,11 @@ class DriversTest {
         .contains("TrashPlanner.purge")
         .doesNotContain(
             "Plan.<init>",
-            "OwnTags.trashUntil",
-            "OwnTags.trashedUntilIn",
-            "OwnTags.arriving",
-            "OwnTags.checkOfNew",
-            "OwnTags.checkNotReserved");
+            "VolumeTags.trashUntil",
+            "VolumeTags.trashedUntilIn",
+            "VolumeTags.arriving",
+            "VolumeTags.checkOfNew",
+            "VolumeTags.checkNotReserved");
   }
 
   /// Both are regular expressions for class names without `io.lumeo.`.

@@ -25,7 +25,7 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // Magic strings of file formats.
-            "Catalog", "Uuids", "DirectoryIndex");
+            "Catalog", "Uuids", "DirectoryBackupIndex");
   }
 
   @Test

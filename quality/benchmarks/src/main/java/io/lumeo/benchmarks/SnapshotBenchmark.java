@@ -6,7 +6,7 @@ import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class SnapshotBenchmark {
 
   @FunctionalInterface
   private interface Measurement {
-    Figure of(ThinVolumeManager volumes) throws IOException, StorageFailure;
+    Figure of(ThinVolumeManager volumes) throws IOException, StorageSystemException;
   }
 
   private static Figure measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
@@ -68,7 +68,7 @@ final class SnapshotBenchmark {
                 .toList());
       }
       return measurement.of(volumes);
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       throw new IOException(e.getMessage(), e);
     } finally {
       Trees.delete(directory);
@@ -93,7 +93,7 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot through [PoolSystem], planned and applied, and one asked of the pool
   /// directly. Both are deleted again, since a plan costs more with every volume there is.
-  private static Figure plans(String what, ThinVolumeManager volumes) throws IOException, StorageFailure {
+  private static Figure plans(String what, ThinVolumeManager volumes) throws IOException, StorageSystemException {
     var direct = new OpenPool(volumes, Serving.NOBODY).lend();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =

@@ -7,10 +7,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.CephRig;
@@ -28,17 +28,17 @@ interface ContractSite {
   StorageSystem system();
 
   /// The uuid of the pool.
-  default String pool() throws StorageFailure {
-    return system().outline().pools().getFirst().uuid();
+  default String pool() throws StorageSystemException {
+    return system().basicInventory().pools().getFirst().uuid();
   }
 
   /// Fills a range with one byte, by every means that an administrator has.
   ///
   /// @return false if the system has no way to write to this snapshot or incomplete copy
-  boolean write(Volume volume, Extent range, byte value) throws Exception;
+  boolean write(Volume volume, VolumeRange range, byte value) throws Exception;
 
   /// As [#write], but discards the range.
-  boolean discard(Volume volume, Extent range) throws Exception;
+  boolean discard(Volume volume, VolumeRange range) throws Exception;
 
   /// Whether the volume has this content.
   boolean holds(Volume volume, byte[] expected) throws Exception;
@@ -59,13 +59,13 @@ interface ContractSite {
   record OfDevices(StorageSystem system, Opener opener, boolean refusesIncompleteCopies)
       implements ContractSite {
     @Override
-    public boolean write(Volume volume, Extent range, byte value) throws IOException {
+    public boolean write(Volume volume, VolumeRange range, byte value) throws IOException {
       var bytes = MemorySegment.ofArray(new byte[(int) range.lengthBytes()]).fill(value);
       return change(volume, device -> device.write(range.offset(), bytes));
     }
 
     @Override
-    public boolean discard(Volume volume, Extent range) throws IOException {
+    public boolean discard(Volume volume, VolumeRange range) throws IOException {
       return change(volume, device -> device.discard(range.offset(), range.lengthBytes()));
     }
 
@@ -120,7 +120,7 @@ interface ContractSite {
     }
 
     @Override
-    public boolean write(Volume volume, Extent range, byte value) {
+    public boolean write(Volume volume, VolumeRange range, byte value) {
       return change(
           volume,
           "head -c %d /dev/zero | tr '\\0' '\\%o' | dd of=$device bs=64k seek=%d oflag=seek_bytes conv=fsync"
@@ -128,7 +128,7 @@ interface ContractSite {
     }
 
     @Override
-    public boolean discard(Volume volume, Extent range) {
+    public boolean discard(Volume volume, VolumeRange range) {
       return change(
           volume,
           "blkdiscard -f -o %d -l %d $device".formatted(range.offset(), range.lengthBytes()));
@@ -167,22 +167,22 @@ interface ContractSite {
   /// The RBD pool of a real Ceph, through QEMU.
   record OfCeph(CephRig rig, StorageSystem system, Path scratch) implements ContractSite {
     @Override
-    public String pool() throws StorageFailure {
-      return system.outline().pool(CephRig.POOL).orElseThrow().uuid();
+    public String pool() throws StorageSystemException {
+      return system.basicInventory().pool(CephRig.POOL).orElseThrow().uuid();
     }
 
     @Override
-    public boolean write(Volume volume, Extent range, byte value) throws StorageFailure {
+    public boolean write(Volume volume, VolumeRange range, byte value) throws StorageSystemException {
       return change(
           volume, "write -P %d %d %d".formatted(value, range.offset(), range.lengthBytes()));
     }
 
     @Override
-    public boolean discard(Volume volume, Extent range) throws StorageFailure {
+    public boolean discard(Volume volume, VolumeRange range) throws StorageSystemException {
       return change(volume, "discard %d %d".formatted(range.offset(), range.lengthBytes()));
     }
 
-    private boolean change(Volume volume, String command) throws StorageFailure {
+    private boolean change(Volume volume, String command) throws StorageSystemException {
       if (volume.isSnapshot()) {
         return false;
       }
@@ -193,19 +193,19 @@ interface ContractSite {
     }
 
     @Override
-    public boolean holds(Volume volume, byte[] expected) throws StorageFailure, IOException {
+    public boolean holds(Volume volume, byte[] expected) throws StorageSystemException, IOException {
       Files.deleteIfExists(scratch);
       rig.rbd("export", spec(volume), scratch);
       return Arrays.equals(Files.readAllBytes(scratch), expected);
     }
 
     @Override
-    public void rename(Volume snapshot, String name) throws StorageFailure {
+    public void rename(Volume snapshot, String name) throws StorageSystemException {
       var spec = spec(snapshot);
       rig.rbd("snap", "rename", spec, spec.replaceFirst("@.*", "@" + name));
     }
 
-    private String spec(Volume volume) throws StorageFailure {
+    private String spec(Volume volume) throws StorageSystemException {
       return String.valueOf(system.details(volume.uuid()).get("rbd"));
     }
   }

@@ -6,9 +6,9 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.ObjectStore;
-import io.lumeo.copies.buckets.S3Store;
+import io.lumeo.copies.buckets.S3ObjectStore;
 import io.lumeo.server.WholeCommand;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.volume.PoolFiles;
@@ -45,7 +45,7 @@ class CopiesInABucketIT {
   @TempDir Path directory;
 
   @Test
-  void aSnapshotGoesThereAndComesBack() throws IOException, StorageFailure {
+  void aSnapshotGoesThereAndComesBack() throws IOException, StorageSystemException {
     try (var cluster = S3Cluster.start(directory)) {
       var about = Files.writeString(directory.resolve("about"), "makes the bucket");
       cluster.lumeo("client upload " + about + " backups/").expectSuccess();
@@ -72,7 +72,7 @@ class CopiesInABucketIT {
   }
 
   @Test
-  void andSoItDoesWithAnS3ThatOthersWrote() throws IOException, StorageFailure {
+  void andSoItDoesWithAnS3ThatOthersWrote() throws IOException, StorageSystemException {
     var key = new S3Cluster.Key("host1", "a/secret+of=MinIO");
     var address = LocalCluster.randomLoopback();
     try (var minio = startMinio(address + ":9000", key)) {
@@ -127,14 +127,14 @@ class CopiesInABucketIT {
         == 0;
   }
 
-  private void listMoreThanAPageOfOddNames() throws StorageFailure {
+  private void listMoreThanAPageOfOddNames() throws StorageSystemException {
     var store =
-        S3Store.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)));
+        S3ObjectStore.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)));
     var names = IntStream.rangeClosed(1000, 2000).mapToObj(i -> "a b+c%2F&*~=键/" + i).toList();
     for (var name : names) {
       store.put(name, new byte[1]);
     }
-    assertThat(store.list("a b+")).map(ObjectStore.Listed::key).isEqualTo(names);
+    assertThat(store.list("a b+")).map(ObjectStore.ObjectSummary::key).isEqualTo(names);
     assertThat(store.get(names.getLast(), 1)).isPresent();
     store.delete(names.getLast());
     assertThat(store.get(names.getLast(), 1)).isEmpty();
@@ -157,9 +157,9 @@ class CopiesInABucketIT {
     assertThat(lumeo("snapshot list " + URL).stderr()).contains("'lumeo bucket list " + URL);
   }
 
-  private void damageAndRepair() throws StorageFailure {
+  private void damageAndRepair() throws StorageSystemException {
     try (var store =
-        S3Store.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)))) {
+        S3ObjectStore.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)))) {
       for (var chunk : store.list("chunks/")) {
         if (chunk.sizeBytes() == 4 * MIB) {
           store.put(chunk.key(), noise(4 * MIB));

@@ -4,23 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.CopyComparer;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyComparer;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -84,7 +84,7 @@ final class DriverContract {
   private final Set<String> notOfPolicy = new HashSet<>();
   private int names;
 
-  DriverContract(ContractSite source, ContractSite target, Random random) throws StorageFailure {
+  DriverContract(ContractSite source, ContractSite target, Random random) throws StorageSystemException {
     this.source = source;
     this.target = target;
     this.targetPool = target.pool();
@@ -141,7 +141,7 @@ final class DriverContract {
     int offset = random.nextInt(model.length / PAGE_BYTES) * PAGE_BYTES;
     int length = Math.min(random.nextInt(1, 128) * PAGE_BYTES, model.length - offset);
     byte value = (byte) random.nextInt(1, 128);
-    boolean accepted = site.write(written, new Extent(offset, length), value);
+    boolean accepted = site.write(written, new VolumeRange(offset, length), value);
     if (accepted) {
       Arrays.fill(model, offset, offset + length, value);
     }
@@ -151,7 +151,7 @@ final class DriverContract {
   private boolean discard(ContractSite site, Volume trimmed, byte[] model) throws Exception {
     int offset = random.nextInt(model.length / DISCARD_BYTES) * DISCARD_BYTES;
     int length = Math.min(random.nextInt(1, 9) * DISCARD_BYTES, model.length - offset);
-    boolean accepted = site.discard(trimmed, new Extent(offset, length));
+    boolean accepted = site.discard(trimmed, new VolumeRange(offset, length));
     if (accepted) {
       Arrays.fill(model, offset, offset + length, (byte) 0);
     }
@@ -161,7 +161,7 @@ final class DriverContract {
   private void resize() throws Exception {
     boolean shrinks =
         content.length > SIZE_STEP_BYTES
-            && find(source, volume).can(Capability.SHRINK)
+            && find(source, volume).supports(StorageCapability.SHRINK)
             && random.nextBoolean();
     content =
         Arrays.copyOf(content, content.length + (shrinks ? -SIZE_STEP_BYTES : SIZE_STEP_BYTES));
@@ -169,7 +169,7 @@ final class DriverContract {
         source.system(),
         shrinks
             ? new Change.ShrinkVolume(volume, content.length)
-            : new Change.ExtendVolume(volume, content.length, Change.WithFileSystem.LEAVE));
+            : new Change.ExtendVolume(volume, content.length, Change.FileSystemResize.LEAVE));
     expect(source, find(source, volume), content);
   }
 
@@ -191,14 +191,14 @@ final class DriverContract {
   private void rollBack() throws Exception {
     var snapshot = find(source, pick(snapshots));
     boolean keep =
-        snapshots.size() == 1 || OwnTags.isHeld(snapshot.tags()) || random.nextInt(4) > 0;
+        snapshots.size() == 1 || VolumeTags.isHeld(snapshot.tags()) || random.nextInt(4) > 0;
     var safety = random.nextBoolean() ? newName() : null;
     apply(source.system(), new Change.RollBack(volume, snapshot.uuid(), keep, safety));
     if (safety != null) {
       notOfPolicy.add(remember(safety));
     }
     content = (keep ? snapshots.get(snapshot.uuid()) : snapshots.remove(snapshot.uuid())).clone();
-    var after = source.system().outline();
+    var after = source.system().basicInventory();
     expect(source, after.volume(volume).orElseThrow(), content);
     assertThat(after.snapshotsOf(volume))
         .filteredOn(one -> one.pool().equals(snapshot.pool()))
@@ -214,9 +214,9 @@ final class DriverContract {
     copies.put(copy.uuid(), snapshots.get(snapshot).clone());
   }
 
-  private Copied copy(String snapshot, String name, ProgressMonitor progress) throws StorageFailure {
+  private CopyResult copy(String snapshot, String name, ProgressMonitor progress) throws StorageSystemException {
     return new SnapshotCopier(source.system(), target.system(), DriverContract::apply)
-        .copy(new CopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"), progress);
+        .copy(new SnapshotCopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"), progress);
   }
 
   /// Stops a copy during its transfer or its verification, tries to use it, and resumes it.
@@ -226,7 +226,7 @@ final class DriverContract {
     var name = newName();
     var stop = new StopDuring(random.nextBoolean() ? "copy" : "verify");
     assertThatThrownBy(() -> copy(snapshot, name, stop))
-        .isInstanceOf(StorageFailure.Cancelled.class);
+        .isInstanceOf(StorageSystemException.Cancelled.class);
     var incomplete = named(target, name);
     assertThat(incomplete.isIncompleteCopy()).isTrue();
     var uuid = incomplete.uuid();
@@ -246,9 +246,9 @@ final class DriverContract {
     copy(snapshot);
   }
 
-  private void applyRetention() throws StorageFailure {
+  private void applyRetention() throws StorageSystemException {
     var facts =
-        source.system().outline().snapshotsOf(volume).stream()
+        source.system().basicInventory().snapshotsOf(volume).stream()
             .map(snapshot -> SnapshotTags.read(snapshot, false, false))
             .toList();
     // The host's clock may be a little ahead of ours.
@@ -278,9 +278,9 @@ final class DriverContract {
     notOfPolicy.add(snapshot);
   }
 
-  private void compare() throws StorageFailure {
+  private void compare() throws StorageSystemException {
     var results =
-        new CopyComparer(source.system(), target.system(), DriverContract::apply)
+        new SnapshotCopyComparer(source.system(), target.system(), DriverContract::apply)
             .compare(volume, targetPool, ProgressMonitor.none());
     assertThat(results).isNotEmpty();
     for (var result : results) {
@@ -303,23 +303,23 @@ final class DriverContract {
     return prefix + "-" + ++names;
   }
 
-  private static Outcome apply(StorageSystem system, Change change) throws StorageFailure {
-    return system.apply(system.planFromLastLook(change), ProgressMonitor.none());
+  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException {
+    return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
   }
 
-  private static Volume find(ContractSite site, String uuid) throws StorageFailure {
-    return site.system().outline().volume(uuid).orElseThrow();
+  private static Volume find(ContractSite site, String uuid) throws StorageSystemException {
+    return site.system().basicInventory().volume(uuid).orElseThrow();
   }
 
-  private static Volume named(ContractSite site, String name) throws StorageFailure {
-    return site.system().outline().volumes().stream()
+  private static Volume named(ContractSite site, String name) throws StorageSystemException {
+    return site.system().basicInventory().volumes().stream()
         .filter(one -> one.name().equals(name))
         .findFirst()
         .orElseThrow();
   }
 
   private static void expectAll(ContractSite site, Map<String, byte[]> models) throws Exception {
-    var inventory = site.system().outline();
+    var inventory = site.system().basicInventory();
     for (var model : models.entrySet()) {
       expect(site, inventory.volume(model.getKey()).orElseThrow(), model.getValue());
     }

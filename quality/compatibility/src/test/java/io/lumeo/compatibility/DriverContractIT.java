@@ -11,7 +11,7 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.ServerClient;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.MemorySystem;
@@ -132,12 +132,12 @@ class DriverContractIT {
   }
 
   @Test
-  void memory() throws StorageFailure {
+  void memory() throws StorageSystemException {
     var system =
         new MemorySystem("memory", InstantSource.system())
             .group("vg", 1L << 30)
             .thinPool("vg", "pool", 256 << 20, 8 << 20);
-    new SnapshotNameContract(system, system.outline().pool("pool").orElseThrow().uuid()).run();
+    new SnapshotNameContract(system, system.basicInventory().pool("pool").orElseThrow().uuid()).run();
   }
 
   private static void checkSnapshotNames(ContractSite site) throws Exception {

@@ -12,7 +12,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.plan.Change;
 import java.io.DataInputStream;
@@ -115,7 +115,7 @@ public final class KilledProcess {
 
   /// The process: applies the change, in JSON, to the guest whose directory it is given, or looks
   /// into one of its snapshots.
-  public static void main(String[] arguments) throws InvalidJsonException, StorageFailure {
+  public static void main(String[] arguments) throws InvalidJsonException, StorageSystemException {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
       var all = new InspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);

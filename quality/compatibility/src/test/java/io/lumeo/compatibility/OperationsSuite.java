@@ -16,22 +16,22 @@ import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -83,7 +83,7 @@ public abstract class OperationsSuite {
     void writeAndDelete(long bytes) throws Exception;
 
     /// Gives the disks so much more room. Asked only of a pool that is as large as its disks, and
-    /// so has no [Capability#EXTEND_DATA].
+    /// so has no [StorageCapability#EXTEND_DATA].
     default void addDiskSpace(long bytes) throws Exception {
       throw new AssertionError("the pool can neither be extended nor given larger disks");
     }
@@ -117,7 +117,7 @@ public abstract class OperationsSuite {
   void end() throws Exception {
     try (var open = place) {
       open.expectWritten();
-      assertThat(open.system().unfinished()).isEmpty();
+      assertThat(open.system().unfinishedPlans()).isEmpty();
     }
   }
 
@@ -127,43 +127,43 @@ public abstract class OperationsSuite {
     return place;
   }
 
-  private Outcome apply(Change change) throws StorageFailure {
+  private PlanOutcome apply(Change change) throws StorageSystemException {
     return apply(plan(change));
   }
 
-  private Plan plan(Change change) throws StorageFailure {
+  private Plan plan(Change change) throws StorageSystemException {
     return place.system().plan(change);
   }
 
-  private Outcome apply(Plan plan) throws StorageFailure {
+  private PlanOutcome apply(Plan plan) throws StorageSystemException {
     seen = null;
     return place.system().apply(plan, ProgressMonitor.none());
   }
 
   /// What is there, as it was after the last change: each look costs a host a second.
-  private Inventory inventory() throws StorageFailure {
+  private Inventory inventory() throws StorageSystemException {
     if (seen == null) {
       seen = place.system().inventory();
     }
     return seen;
   }
 
-  private Pool pool() throws StorageFailure {
+  private Pool pool() throws StorageSystemException {
     return inventory().pool(place.pool()).orElseThrow();
   }
 
-  private Volume volume(String name) throws StorageFailure {
+  private Volume volume(String name) throws StorageSystemException {
     return inventory().volumes().stream()
         .filter(volume -> volume.name().equals(name))
         .findFirst()
         .orElseThrow(() -> new AssertionError("no volume " + name));
   }
 
-  private String uuid(String name) throws StorageFailure {
+  private String uuid(String name) throws StorageSystemException {
     return volume(name).uuid();
   }
 
-  private List<String> names() throws StorageFailure {
+  private List<String> names() throws StorageSystemException {
     return inventory().volumes().stream().map(Volume::name).toList();
   }
 
@@ -171,16 +171,16 @@ public abstract class OperationsSuite {
     return new TreeSet<>(List.of(tags));
   }
 
-  private void snapshot(String volume, String name, SortedSet<String> tags) throws StorageFailure {
+  private void snapshot(String volume, String name, SortedSet<String> tags) throws StorageSystemException {
     var outcome = apply(new Change.CreateSnapshot(uuid(volume), name, null, true, true, tags));
     assertThat(outcome.result()).isEqualTo(Result.DONE);
   }
 
-  private void remove(String uuid) throws StorageFailure {
+  private void remove(String uuid) throws StorageSystemException {
     apply(new Change.Trash(uuid, Duration.ZERO));
     try {
       assertThat(apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
-    } catch (StorageFailure.NotFound _) {
+    } catch (StorageSystemException.NotFound _) {
       // The agent of a served pool hears of the change, and may purge first.
     }
     assertThat(inventory().volume(uuid)).isEmpty();
@@ -189,7 +189,7 @@ public abstract class OperationsSuite {
   // --- the suite
 
   @Test
-  void aSnapshotTellsWhoseItIsAndWhyItWasTaken() throws StorageFailure {
+  void aSnapshotTellsWhoseItIsAndWhyItWasTaken() throws StorageSystemException {
     var run = new RunKey("nightly", SCHEDULED);
     var origin = uuid("busy");
     var name = run.snapshotName("busy");
@@ -208,7 +208,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void retentionRemovesWhatItSaysAndNothingThatIsHeld() throws StorageFailure {
+  void retentionRemovesWhatItSaysAndNothingThatIsHeld() throws StorageSystemException {
     var origin = uuid("busy");
     for (int hour = 0; hour < 3; hour++) {
       var run = new RunKey("hourly", SCHEDULED.plus(Duration.ofHours(hour)));
@@ -216,7 +216,7 @@ public abstract class OperationsSuite {
     }
     snapshot("busy", "by-hand", tags("owner=me"));
     var held = new RunKey("hourly", SCHEDULED).snapshotName("busy");
-    apply(new Change.SetTags(uuid(held), tags(OwnTags.hold("audit")), tags()));
+    apply(new Change.SetTags(uuid(held), tags(VolumeTags.hold("audit")), tags()));
 
     var policy =
         new RetentionPolicy(
@@ -241,7 +241,7 @@ public abstract class OperationsSuite {
     assertThat(Retention.plan(snapshotsOf(origin), policy, now).deletions()).isEmpty();
   }
 
-  private List<SnapshotFacts> snapshotsOf(String origin) throws StorageFailure {
+  private List<SnapshotFacts> snapshotsOf(String origin) throws StorageSystemException {
     return inventory().snapshotsOf(origin).stream()
         .map(snapshot -> SnapshotTags.read(snapshot, false, false))
         .toList();
@@ -272,13 +272,13 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void whatOthersMadeIsRemovedOnlyWhereTheSystemSaysSo() throws StorageFailure {
+  void whatOthersMadeIsRemovedOnlyWhereTheSystemSaysSo() throws StorageSystemException {
     var foreign = volume("foreign");
     assertThatThrownBy(() -> plan(new Change.Purge(foreign.uuid()))).isInstanceOf(Refused.class);
     for (var change :
         List.of(
             new Change.Trash(foreign.uuid(), Duration.ZERO), new Change.Delete(foreign.uuid()))) {
-      if (foreign.can(Capability.TRASH)) {
+      if (foreign.supports(StorageCapability.TRASH)) {
         assertThat(plan(change).steps()).isNotEmpty();
       } else {
         assertThatThrownBy(() -> plan(change))
@@ -289,15 +289,15 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void aVolumeGrowsOnceAndIsThenAsLargeAsWanted() throws StorageFailure {
+  void aVolumeGrowsOnceAndIsThenAsLargeAsWanted() throws StorageSystemException {
     var quiet = volume("quiet");
     var change =
-        new Change.ExtendVolume(quiet.uuid(), quiet.sizeBytes() + 16 * MIB, WithFileSystem.LEAVE);
+        new Change.ExtendVolume(quiet.uuid(), quiet.sizeBytes() + 16 * MIB, FileSystemResize.LEAVE);
     var plan = plan(change);
     assertThat(apply(plan).result()).isEqualTo(Result.DONE);
     assertThat(volume("quiet").sizeBytes()).isEqualTo(quiet.sizeBytes() + 16 * MIB);
     assertThat(plan(change).isEmpty()).isTrue();
-    assertThatThrownBy(() -> apply(plan)).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> apply(plan)).isInstanceOf(StalePlan.class);
   }
 
   @Test
@@ -330,7 +330,7 @@ public abstract class OperationsSuite {
     var decision = GrowthPolicy.decide(facts, rule, Instant.now());
     assertThat(decision).isInstanceOf(Grow.class);
     long to = ((Grow) decision).toBytes();
-    if (pool.can(Capability.EXTEND_DATA)) {
+    if (pool.supports(StorageCapability.EXTEND_DATA)) {
       assertThat(apply(new Change.ExtendPoolData(pool.uuid(), to)).result()).isEqualTo(Result.DONE);
     } else {
       assertThatThrownBy(() -> plan(new Change.ExtendPoolData(pool.uuid(), to)))
@@ -343,7 +343,7 @@ public abstract class OperationsSuite {
     assertThat(sample(pool.uuid())).isEqualTo(to);
   }
 
-  private long sample(String uuid) throws StorageFailure {
+  private long sample(String uuid) throws StorageSystemException {
     for (var sample : place.system().usage()) {
       if (sample.uuid().equals(uuid) && sample.data() != null) {
         return sample.data().sizeBytes();
@@ -438,11 +438,11 @@ public abstract class OperationsSuite {
       return;
     }
     var inspection = place.system().inspect(request, ProgressMonitor.none());
-    assertThat(inspection.findings().stream().filter(finding -> !finding.passed()))
+    assertThat(inspection.checks().stream().filter(finding -> !finding.passed()))
         .as(inspection.toString())
-        .extracting(Finding::check)
+        .extracting(CheckOutcome::check)
         .containsExactly("find later");
-    assertThat(inspection.findings()).hasSize(5);
+    assertThat(inspection.checks()).hasSize(5);
     assertThat(restored.resolve("sentinel")).hasContent("sentinel");
     seen = null;
     assertThat(names()).noneMatch(name -> name.contains("verify"));
@@ -456,7 +456,7 @@ public abstract class OperationsSuite {
   /// For systems whose plans run in the caller; those of a served pool run in its server.
   ///
   /// @param dying the same system, whose process [dies][Died] between two steps
-  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageFailure {
+  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageSystemException {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
 
@@ -465,21 +465,21 @@ public abstract class OperationsSuite {
     var plan = dying.plan(trashHasSteps ? trash : completionOfACopy("cut-copy"));
     assertThat(plan.steps()).hasSizeGreaterThan(1);
     assertThatThrownBy(() -> dying.apply(plan, ProgressMonitor.none())).isInstanceOf(Died.class);
-    var unfinished = place.system().unfinished();
+    var unfinished = place.system().unfinishedPlans();
     assertThat(unfinished).hasSize(1);
     assertThat(unfinished.getFirst().plan()).isEqualTo(plan);
     seen = null;
-    var outcome = place.system().finish(unfinished.getFirst(), ProgressMonitor.none());
+    var outcome = place.system().resume(unfinished.getFirst(), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
-    assertThat(place.system().unfinished()).isEmpty();
+    assertThat(place.system().unfinishedPlans()).isEmpty();
     if (trashHasSteps) {
       assertThat(names()).doesNotContain("cut").anyMatch(name -> name.endsWith("-cut"));
     } else {
-      assertThat(OwnTags.isArriving(volume("cut-copy").tags())).isFalse();
+      assertThat(VolumeTags.isIncompleteCopy(volume("cut-copy").tags())).isFalse();
     }
   }
 
-  private Change completionOfACopy(String name) throws StorageFailure {
+  private Change completionOfACopy(String name) throws StorageSystemException {
     apply(
         new Change.BeginCopy(volume("quiet").pool(), name, MIB, null, "s", "o", SCHEDULED, tags()));
     return new Change.CompleteCopy(uuid(name));

@@ -7,19 +7,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -48,7 +48,7 @@ class SnapshotCopiesIT {
   @TempDir Path dir;
 
   @Test
-  void whatIsThereAlreadyIsNotCarriedAgain() throws IOException, StorageFailure {
+  void whatIsThereAlreadyIsNotCarriedAgain() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
           """
@@ -64,7 +64,7 @@ class SnapshotCopiesIT {
       snapshot(guest, "one");
       var first = copy(guest, "one", ProgressMonitor.none());
       assertThat(first.base()).isEmpty();
-      assertThat(first.carriedBytes()).isBetween(24 * MIB, 70 * MIB);
+      assertThat(first.transferredBytes()).isBetween(24 * MIB, 70 * MIB);
       expectSame(guest, "one", first);
 
       // Much is given back and little is written, on a volume that is larger now; then the way is
@@ -78,11 +78,11 @@ class SnapshotCopiesIT {
       snapshot(guest, "two");
       long before = pool(guest).data().usedBytes();
       assertThatThrownBy(() -> copy(guest, "two", new CutAfter(8 * MIB)))
-          .isInstanceOf(StorageFailure.Cancelled.class)
+          .isInstanceOf(StorageSystemException.Cancelled.class)
           .hasMessageContaining("the next attempt resumes");
       var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).contains("one");
-      assertThat(second.carriedBytes()).isBetween(12 * MIB, 40 * MIB);
+      assertThat(second.transferredBytes()).isBetween(12 * MIB, 40 * MIB);
       assertThat(pool(guest).data().usedBytes() - before).isBetween(12 * MIB, 40 * MIB);
       expectSame(guest, "two", second);
       assertThat(copy(guest, "two", ProgressMonitor.none()).unchanged()).isTrue();
@@ -97,14 +97,14 @@ class SnapshotCopiesIT {
                       new InspectionRequest(
                           second.volume(), true, List.of("/more"), Map.of(), List.of(), null),
                       ProgressMonitor.none())
-                  .findings())
+                  .checks())
           .allMatch(finding -> finding.passed());
       expectSameInAPoolOfOurOwn(guest);
     }
   }
 
   @Test
-  void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException, StorageFailure {
+  void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(dir, 200)) {
       guest.rig.loadLoop();
       guest.shell(
@@ -119,7 +119,7 @@ class SnapshotCopiesIT {
       var copier =
           new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
       var pool = guest.uuid("backup");
-      copier.copy(new CopyRequest(guest.uuid("one"), pool, "base", none(), "b"), ProgressMonitor.none());
+      copier.copy(new SnapshotCopyRequest(guest.uuid("one"), pool, "base", none(), "b"), ProgressMonitor.none());
       assertThatThrownBy(() -> guest.system.delta(guest.uuid("base"), null, 0, 1))
           .hasMessageContaining("vg/backup is inactive");
       assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
@@ -127,7 +127,7 @@ class SnapshotCopiesIT {
 
       var copied =
           copier.copy(
-              new CopyRequest(guest.uuid("two"), pool, "next", none(), "b"), ProgressMonitor.none());
+              new SnapshotCopyRequest(guest.uuid("two"), pool, "next", none(), "b"), ProgressMonitor.none());
 
       assertThat(copied.base()).contains("one");
       assertThat(copied.warnings()).isEmpty();
@@ -158,24 +158,24 @@ class SnapshotCopiesIT {
           new InspectionRequest(
               first.volume(), true, List.of("/lost+found"), Map.of(), List.of(), null);
       assertThat(guest.system.inspect(inspection, ProgressMonitor.none()).verdict())
-          .isEqualTo(Inspection.Verdict.PASSED);
+          .isEqualTo(InspectionReport.Verdict.PASSED);
       assertThat(guest.output("losetup --all")).hasLineCount(1);
       assertThat(guest.system.unmodifiedExtents(guest.uuid("one")))
           .isEqualTo(guest.system.delta(guest.uuid("one"), null).written());
 
       // The copy owns this block, so the write changes no mapping.
       far.write(
-          guest.system.outline().volume(first.volume()).orElseThrow(),
-          new Extent(0, 65536),
+          guest.system.basicInventory().volume(first.volume()).orElseThrow(),
+          new VolumeRange(0, 65536),
           (byte) 1);
       snapshot(guest, "two");
       assertThatThrownBy(() -> copy(guest, "two", new DriverContract.StopDuring("copy")))
-          .isInstanceOf(StorageFailure.Cancelled.class);
-      var stopped = guest.system.outline();
-      assertThat(stopped.volume(first.volume()).orElseThrow().tags()).contains(OwnTags.DIVERGED);
+          .isInstanceOf(StorageSystemException.Cancelled.class);
+      var stopped = guest.system.basicInventory();
+      assertThat(stopped.volume(first.volume()).orElseThrow().tags()).contains(VolumeTags.DIVERGED);
 
       // The source has a hole here.
-      far.write(stopped.volume("far/far-two").orElseThrow(), new Extent(14 * MIB, 65536), (byte) 2);
+      far.write(stopped.volume("far/far-two").orElseThrow(), new VolumeRange(14 * MIB, 65536), (byte) 2);
       var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).isEmpty();
       assertThat(second.warnings()).anyMatch(warning -> warning.contains("started over"));
@@ -185,14 +185,14 @@ class SnapshotCopiesIT {
 
   /// From LVM into a pool of Lumeo's own, and from there to LVM: what the one tells the other
   /// understands.
-  private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageFailure {
+  private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageSystemException {
     var directory = Files.createDirectory(dir.resolve("own"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
     var access = DirectoryPool.files(directory);
     var own =
         new PoolSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
-    var pool = own.outline().pools().getFirst().uuid();
+    var pool = own.basicInventory().pools().getFirst().uuid();
     copy(guest.system, guest.uuid("two"), own, pool, "two");
     assertThat(sum(access, "two")).isEqualTo(sum(guest, "vg/two", Long.MAX_VALUE));
 
@@ -205,17 +205,17 @@ class SnapshotCopiesIT {
       }
       open.volumes().createSnapshot("odd", "small", Set.of());
     }
-    var odd = own.outline().volume("pool/odd").orElseThrow().uuid();
+    var odd = own.basicInventory().volume("pool/odd").orElseThrow().uuid();
     copy(own, odd, guest.system, pool(guest).uuid(), "odd");
     assertThat(sum(guest, "far/odd", size)).isEqualTo(sum(access, "odd"));
   }
 
   private static void copy(
       StorageSystem source, String snapshot, StorageSystem target, String pool, String name)
-      throws StorageFailure {
-    var wanted = new CopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
+      throws StorageSystemException {
+    var wanted = new SnapshotCopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
     new SnapshotCopier(
-            source, target, (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
+            source, target, (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()))
         .copy(wanted, ProgressMonitor.none());
   }
 
@@ -252,31 +252,31 @@ class SnapshotCopiesIT {
     }
   }
 
-  private static void snapshot(LvmGuest guest, String name) throws StorageFailure {
+  private static void snapshot(LvmGuest guest, String name) throws StorageSystemException {
     guest.apply(new Change.CreateSnapshot(guest.uuid("data"), name, null, false, true, none()));
   }
 
-  private static Copied copy(LvmGuest guest, String name, ProgressMonitor progress) throws StorageFailure {
+  private static CopyResult copy(LvmGuest guest, String name, ProgressMonitor progress) throws StorageSystemException {
     return new SnapshotCopier(
             guest.system,
             guest.system,
-            (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
+            (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()))
         .copy(
-            new CopyRequest(
+            new SnapshotCopyRequest(
                 guest.uuid(name), pool(guest).uuid(), "far-" + name, new TreeSet<>(), "far"),
             progress);
   }
 
-  private static Pool pool(LvmGuest guest) throws StorageFailure {
-    var seen = guest.system.outline();
+  private static Pool pool(LvmGuest guest) throws StorageSystemException {
+    var seen = guest.system.basicInventory();
     return seen.pools().stream()
         .filter(any -> seen.nameOf(any).equals("far/pool"))
         .findFirst()
         .orElseThrow();
   }
 
-  private static void expectSame(LvmGuest guest, String name, Copied copied) throws StorageFailure {
-    var copy = guest.system.outline().volume(copied.volume()).orElseThrow();
+  private static void expectSame(LvmGuest guest, String name, CopyResult copied) throws StorageSystemException {
+    var copy = guest.system.basicInventory().volume(copied.volume()).orElseThrow();
     assertThat(copy.isSnapshot()).isTrue();
     assertThat(copy.readOnly()).isTrue();
     assertThat(copy.active()).isFalse();

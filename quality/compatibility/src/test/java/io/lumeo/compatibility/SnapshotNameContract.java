@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SnapshotNameContract {
   private final String b;
 
   /// Creates `a@monday` and `b@monday`, as a policy would.
-  SnapshotNameContract(StorageSystem system, String pool) throws StorageFailure {
+  SnapshotNameContract(StorageSystem system, String pool) throws StorageSystemException {
     this.system = system;
     this.pool = pool;
     a = create("a", A_BYTES);
@@ -51,7 +51,7 @@ final class SnapshotNameContract {
     assertThat(names().snapshot("b@monday").attributes().address()).contains("/b@monday");
   }
 
-  void run() throws StorageFailure {
+  void run() throws StorageSystemException {
     var ofB = checkNamesakes(names(), "a", "b");
     assertThat(SnapshotTags.isModified(ofB)).isFalse();
     assertThatThrownBy(() -> system.plan(snapshot(a, "monday"))).isInstanceOf(AlreadyExists.class);
@@ -62,7 +62,7 @@ final class SnapshotNameContract {
     checkCopies();
   }
 
-  private void checkTrash(String ofB) throws StorageFailure {
+  private void checkTrash(String ofB) throws StorageSystemException {
     apply(new Change.Trash(ofB, Duration.ofDays(1)));
     var names = names();
     assertThat(names.snapshot("monday").origin()).isEqualTo(a);
@@ -76,7 +76,7 @@ final class SnapshotNameContract {
     assertThat(SnapshotTags.isModified(checkNamesakes(names(), "a", "b"))).isFalse();
   }
 
-  private void checkRollbackAndRenames(String ofB) throws StorageFailure {
+  private void checkRollbackAndRenames(String ofB) throws StorageSystemException {
     var name = "x".repeat(100);
     apply(new Change.RollBack(a, names().snapshot("a@monday").uuid(), true, name));
     apply(new Change.Rename(ofB, name));
@@ -88,7 +88,7 @@ final class SnapshotNameContract {
     assertThat(SnapshotTags.isModified(names.snapshot(ofB))).isTrue();
   }
 
-  private void checkDeletedVolume(String orphan) throws StorageFailure {
+  private void checkDeletedVolume(String orphan) throws StorageSystemException {
     apply(new Change.Delete(b));
     var successor = create("c", B_BYTES);
     apply(snapshot(successor, "monday"));
@@ -97,9 +97,9 @@ final class SnapshotNameContract {
     assertThat(names.address(names.snapshot(orphan)).path()).doesNotContain("@");
   }
 
-  private void checkCopies() throws StorageFailure {
+  private void checkCopies() throws StorageSystemException {
     for (var volume : List.of("d", "e")) {
-      var tags = new TreeSet<>(Set.of(OwnTags.copiedFrom("other", "pool/" + volume)));
+      var tags = new TreeSet<>(Set.of(VolumeTags.copiedFrom("other", "pool/" + volume)));
       var begin =
           new Change.BeginCopy(
               pool,
@@ -116,8 +116,8 @@ final class SnapshotNameContract {
   }
 
   /// Returns the snapshot of the second volume.
-  private static Volume checkNamesakes(NameResolver names, String first, String second)
-      throws StorageFailure {
+  private static Volume checkNamesakes(VolumeNameResolver names, String first, String second)
+      throws StorageSystemException {
     var snapshot = names.snapshot(second + "@monday");
     assertThat(names.snapshot(first + "@monday").sizeBytes()).isEqualTo(A_BYTES);
     assertThat(snapshot.sizeBytes()).isEqualTo(B_BYTES);
@@ -127,7 +127,7 @@ final class SnapshotNameContract {
     return snapshot;
   }
 
-  private String create(String name, long sizeBytes) throws StorageFailure {
+  private String create(String name, long sizeBytes) throws StorageSystemException {
     return apply(new Change.CreateVolume(pool, name, sizeBytes, new TreeSet<>()))
         .volumes()
         .getFirst();
@@ -139,11 +139,11 @@ final class SnapshotNameContract {
         volume, name, null, false, true, SnapshotTags.createdAs(tags, name, true));
   }
 
-  private NameResolver names() throws StorageFailure {
-    return new NameResolver(system.outline());
+  private VolumeNameResolver names() throws StorageSystemException {
+    return new VolumeNameResolver(system.basicInventory());
   }
 
-  private Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.planFromLastLook(change), ProgressMonitor.none());
+  private PlanOutcome apply(Change change) throws StorageSystemException {
+    return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
   }
 }

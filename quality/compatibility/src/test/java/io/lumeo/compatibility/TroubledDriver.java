@@ -2,16 +2,16 @@ package io.lumeo.compatibility;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.MemorySystem;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ public final class TroubledDriver implements StorageDriver {
           null,
           false,
           null,
-          new SnapshotNames(100, false, List.of(), List.of(), null),
+          new SnapshotNamingRules(100, false, List.of(), List.of(), null),
           new PoolRemedies(
               Map.of(), "Check {name}.", null, Remedy.manual("Give {name} another disk.")));
   private static final Map<String, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
@@ -52,10 +52,10 @@ public final class TroubledDriver implements StorageDriver {
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock) {
     var memory = SYSTEMS.computeIfAbsent(name, _ -> troubled(name, clock));
-    return new ForwardingSystem(memory) {
+    return new ForwardingStorageSystem(memory) {
       /// A system in memory gives its pool nothing back by itself.
       @Override
-      public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
         var outcome = memory.apply(plan, progress);
         if (plan.change() instanceof Change.Delete) {
           memory.freeData("attic", POOL_BYTES);
@@ -69,7 +69,7 @@ public final class TroubledDriver implements StorageDriver {
       }
 
       @Override
-      public Plan preview(Change change) throws StorageFailure {
+      public Plan preview(Change change) throws StorageSystemException {
         return plan(change);
       }
     };
@@ -78,7 +78,7 @@ public final class TroubledDriver implements StorageDriver {
   private static MemorySystem troubled(String name, InstantSource clock) {
     var system =
         new MemorySystem(name, clock)
-            .without(Capability.EXTEND_METADATA, Capability.EXTENDS_ITSELF);
+            .without(StorageCapability.EXTEND_METADATA, StorageCapability.AUTO_EXTEND);
     for (var pool : List.of("office", "media", "attic")) {
       system.standalonePool(pool, TRAITS, POOL_BYTES, POOL_BYTES);
     }
@@ -93,7 +93,7 @@ public final class TroubledDriver implements StorageDriver {
       var junk = system.contents().volume("attic/junk").orElseThrow().uuid();
       system.write(junk, 850 * MIB);
       system.apply(system.plan(new Change.Trash(junk, Duration.ofDays(7))), ProgressMonitor.none());
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       throw new IllegalStateException(e);
     }
     return system;

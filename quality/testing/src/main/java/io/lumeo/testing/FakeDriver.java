@@ -1,14 +1,14 @@
 package io.lumeo.testing;
 
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ public final class FakeDriver implements StorageDriver {
           null,
           false,
           null,
-          new SnapshotNames(40, false, List.of("sys"), List.of(), null),
+          new SnapshotNamingRules(40, false, List.of("sys"), List.of(), null),
           new PoolRemedies(
               Map.of(),
               "Ask the carpenter to look at {name}.",
@@ -63,7 +63,7 @@ public final class FakeDriver implements StorageDriver {
   @Override
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock) {
-    return new ForwardingSystem(
+    return new ForwardingStorageSystem(
         SYSTEMS.computeIfAbsent(state.resolve(name), _ -> rack(name, clock))) {
       @Override
       public boolean isInventoryCheap() {
@@ -71,7 +71,7 @@ public final class FakeDriver implements StorageDriver {
       }
 
       @Override
-      public Plan preview(Change change) throws StorageFailure {
+      public Plan preview(Change change) throws StorageSystemException {
         return plan(change);
       }
     };
@@ -84,11 +84,11 @@ public final class FakeDriver implements StorageDriver {
             .standalonePool("lower", SHELF, GIB, 2 * GIB)
             .servedAt("iscsi://%s.example/".formatted(name))
             .without(
-                Capability.ROLL_BACK,
-                Capability.TRIM,
-                Capability.CLASSIC_SNAPSHOT,
-                Capability.EXTEND_METADATA,
-                Capability.EXTENDS_ITSELF);
+                StorageCapability.ROLL_BACK,
+                StorageCapability.TRIM,
+                StorageCapability.CLASSIC_SNAPSHOT,
+                StorageCapability.EXTEND_METADATA,
+                StorageCapability.AUTO_EXTEND);
     rack.setMounted(rack.thinVolume("upper", "books", GIB / 2), false);
     return rack;
   }

@@ -1,7 +1,7 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class MemoryBlocks {
     }
   }
 
-  synchronized void overwrite(Extent part) {
+  synchronized void overwrite(VolumeRange part) {
     var content = LAST.incrementAndGet();
     for (long at = part.offset(); at < part.end(); at += BLOCK_BYTES) {
       blocks.put(at / BLOCK_BYTES, content);
@@ -41,7 +41,7 @@ final class MemoryBlocks {
     }
   }
 
-  synchronized void empty(Extent part) {
+  synchronized void empty(VolumeRange part) {
     blocks.subMap(part.offset() / BLOCK_BYTES, part.end() / BLOCK_BYTES).clear();
     inherited.retainAll(blocks.keySet());
   }
@@ -61,9 +61,9 @@ final class MemoryBlocks {
     return block.clear();
   }
 
-  synchronized Delta since(MemoryBlocks base) {
-    var written = new ArrayList<Extent>();
-    var emptied = new ArrayList<Extent>();
+  synchronized SnapshotDelta since(MemoryBlocks base) {
+    var written = new ArrayList<VolumeRange>();
+    var emptied = new ArrayList<VolumeRange>();
     blocks.forEach((block, content) -> {
       if (!content.equals(base.blocks.get(block))) {
         written.add(extent(block));
@@ -74,10 +74,10 @@ final class MemoryBlocks {
         emptied.add(extent(block));
       }
     }
-    return new Delta(tidy(written), tidy(emptied));
+    return new SnapshotDelta(tidy(written), tidy(emptied));
   }
 
-  synchronized List<Extent> inherited() {
+  synchronized List<VolumeRange> inherited() {
     return tidy(inherited.stream().map(MemoryBlocks::extent).toList());
   }
 
@@ -86,12 +86,12 @@ final class MemoryBlocks {
     blocks.put(offset / BLOCK_BYTES, LAST.incrementAndGet());
   }
 
-  private static Extent extent(long block) {
-    return new Extent(block * BLOCK_BYTES, BLOCK_BYTES);
+  private static VolumeRange extent(long block) {
+    return new VolumeRange(block * BLOCK_BYTES, BLOCK_BYTES);
   }
 
-  private static List<Extent> tidy(List<Extent> extents) {
-    return Extent.tidy(extents, Long.MAX_VALUE);
+  private static List<VolumeRange> tidy(List<VolumeRange> extents) {
+    return VolumeRange.normalize(extents, Long.MAX_VALUE);
   }
 
   @Override

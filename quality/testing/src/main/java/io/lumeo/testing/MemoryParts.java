@@ -2,18 +2,18 @@ package io.lumeo.testing;
 
 import static io.lumeo.testing.MemoryBlocks.BLOCK_BYTES;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.RunDigest;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Parts of a volume in memory, in whole blocks. Its line can be cut at each call.
-final class MemoryParts implements VolumeParts {
+final class MemoryParts implements VolumeRangeChannel {
   private final MemoryBlocks blocks;
-  private final List<Extent> parts;
+  private final List<VolumeRange> parts;
   private final Line line;
 
   /// Where each block of the run lies in the volume.
@@ -22,10 +22,10 @@ final class MemoryParts implements VolumeParts {
   /// What stands between the caller and the volume.
   @FunctionalInterface
   interface Line {
-    void pass() throws StorageFailure;
+    void pass() throws StorageSystemException;
   }
 
-  MemoryParts(MemoryBlocks blocks, List<Extent> parts, Line line) {
+  MemoryParts(MemoryBlocks blocks, List<VolumeRange> parts, Line line) {
     this.blocks = blocks;
     this.parts = List.copyOf(parts);
     this.line = line;
@@ -38,11 +38,11 @@ final class MemoryParts implements VolumeParts {
 
   @Override
   public long sizeBytes() {
-    return Extent.sum(parts);
+    return VolumeRange.totalBytes(parts);
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
     line.pass();
     var bytes = ByteBuffer.allocate(lengthBytes);
     for (long at = position; at < position + lengthBytes; at += BLOCK_BYTES) {
@@ -56,7 +56,7 @@ final class MemoryParts implements VolumeParts {
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageFailure {
+  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
     line.pass();
     for (int at = 0; at < bytes.remaining(); at += BLOCK_BYTES) {
       blocks.write(offsetOf(position + at), bytes.slice(bytes.position() + at, BLOCK_BYTES));
@@ -64,17 +64,17 @@ final class MemoryParts implements VolumeParts {
   }
 
   @Override
-  public void empty() throws StorageFailure {
+  public void zero() throws StorageSystemException {
     line.pass();
     parts.forEach(blocks::empty);
   }
 
   @Override
-  public byte[] digest() throws StorageFailure {
+  public byte[] digest() throws StorageSystemException {
     line.pass();
-    var digest = new RunDigest();
-    offsets.forEach(offset -> digest.add(blocks.read(offset)));
-    return digest.end();
+    var digest = new PaddedDigest();
+    offsets.forEach(offset -> digest.update(blocks.read(offset)));
+    return digest.finish();
   }
 
   @Override

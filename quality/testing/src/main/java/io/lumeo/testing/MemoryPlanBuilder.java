@@ -1,10 +1,10 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -24,7 +24,7 @@ final class MemoryPlanBuilder extends PlanBuilder<MemoryPlans.Effect, MemoryPlan
 
   MemoryPlanBuilder(MemoryStore store, Instant now) {
     super(
-        PlanId.at(
+        PlanId.generate(
             now, new Random(store.groups.values().stream().mapToLong(one -> one.sequence).sum())));
     this.store = store;
   }
@@ -63,21 +63,21 @@ final class MemoryPlanBuilder extends PlanBuilder<MemoryPlans.Effect, MemoryPlan
   @Override
   protected void checkName(String name, @Nullable String renamed) throws InvalidArgument {
     var traits = Objects.requireNonNull(group).standalone;
-    if (traits != null && name.length() > traits.snapshotNames().longest()) {
+    if (traits != null && name.length() > traits.snapshotNames().maxLength()) {
       throw new InvalidArgument(
           "a name in a %s has at most %d characters; shorten %s"
-              .formatted(traits.term(), traits.snapshotNames().longest(), name));
+              .formatted(traits.term(), traits.snapshotNames().maxLength(), name));
     }
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageFailure {
+  protected void checkRemovable(String uuid) throws StorageSystemException {
     var volume = content(uuid);
-    if (!volume.tags.contains(OwnTags.MANAGED)) {
+    if (!volume.tags.contains(VolumeTags.MANAGED)) {
       throw new Refused("%s was not made by Lumeo".formatted(volume.name));
     }
     if (volume.open) {
-      throw new StorageFailure.Busy("%s is open".formatted(volume.name));
+      throw new StorageSystemException.Busy("%s is open".formatted(volume.name));
     }
   }
 

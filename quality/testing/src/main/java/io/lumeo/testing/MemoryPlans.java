@@ -1,16 +1,16 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -46,7 +46,7 @@ final class MemoryPlans {
     }
   }
 
-  Draft draft(Change change) throws StorageFailure {
+  Draft draft(Change change) throws StorageSystemException {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
@@ -86,19 +86,19 @@ final class MemoryPlans {
       case Change.SetQuota c -> throw unsupported(c);
       case Change.SetPoolOptions c -> throw unsupported(c);
       case Change.SendPoolMessage c -> throw unsupported(c);
-      case Change.SetSelfExtension c -> setSelfExtension(c);
+      case Change.SetAutoExtend c -> setSelfExtension(c);
       case Change.Maintain c -> throw unsupported(c);
       case Change.RestoreGroupMetadata c -> throw unsupported(c);
     };
   }
 
-  private static @Nullable Capability needed(Change change) {
+  private static @Nullable StorageCapability needed(Change change) {
     return switch (change) {
-      case Change.CreateSnapshot c when c.store() != null -> Capability.CLASSIC_SNAPSHOT;
-      case Change.ExtendPoolMetadata _ -> Capability.EXTEND_METADATA;
-      case Change.SetSelfExtension _ -> Capability.EXTENDS_ITSELF;
-      case Change.RollBack _ -> Capability.ROLL_BACK;
-      case Change.Trim _ -> Capability.TRIM;
+      case Change.CreateSnapshot c when c.store() != null -> StorageCapability.CLASSIC_SNAPSHOT;
+      case Change.ExtendPoolMetadata _ -> StorageCapability.EXTEND_METADATA;
+      case Change.SetAutoExtend _ -> StorageCapability.AUTO_EXTEND;
+      case Change.RollBack _ -> StorageCapability.ROLL_BACK;
+      case Change.Trim _ -> StorageCapability.TRIM;
       default -> null;
     };
   }
@@ -139,7 +139,7 @@ final class MemoryPlans {
 
   // --- volumes and snapshots
 
-  private Draft create(Change.CreateVolume change) throws StorageFailure {
+  private Draft create(Change.CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null
         || change.quotaBytes() != null
         || change.externalOrigin() != null) {
@@ -167,7 +167,7 @@ final class MemoryPlans {
         });
   }
 
-  private Draft snapshot(Change.CreateSnapshot change) throws StorageFailure {
+  private Draft snapshot(Change.CreateSnapshot change) throws StorageSystemException {
     var origin = volume(change.volume());
     var naming = builder.newSnapshot(origin.uuid, change.name(), change.tags());
     var size = change.store();
@@ -214,7 +214,7 @@ final class MemoryPlans {
 
   private MemoryStore.Content add(
       MemoryStore.Content origin,
-      PlanBuilder.Naming naming,
+      PlanBuilder.NameAndTags naming,
       Volume.Kind kind,
       MemoryStore.@Nullable ThinPool pool) {
     var made =
@@ -231,7 +231,7 @@ final class MemoryPlans {
     return made;
   }
 
-  private Draft copy(Change.CreateClone change) throws StorageFailure {
+  private Draft copy(Change.CreateClone change) throws StorageSystemException {
     var source = volume(change.source());
     var naming = builder.newClone(change);
     var pool = thinPoolOf(source);
@@ -241,7 +241,7 @@ final class MemoryPlans {
         () -> add(source, naming, Volume.Kind.THIN, pool).active = change.active());
   }
 
-  private Draft beginCopy(Change.BeginCopy change) throws StorageFailure {
+  private Draft beginCopy(Change.BeginCopy change) throws StorageSystemException {
     var pool = pool(change.pool());
     var naming = builder.in(pool.group).newCopy(change);
     var base = change.base() == null ? null : volume(change.base());
@@ -267,24 +267,24 @@ final class MemoryPlans {
         });
   }
 
-  private Draft sealCopy(String uuid, boolean complete) throws StorageFailure {
+  private Draft sealCopy(String uuid, boolean complete) throws StorageSystemException {
     var copy = volume(uuid);
-    if (OwnTags.copiedIn(copy.tags).isEmpty()) {
+    if (VolumeTags.copySourceIn(copy.tags).isEmpty()) {
       throw new Refused("%s is no copy".formatted(copy.name));
     }
-    return !OwnTags.isArriving(copy.tags)
+    return !VolumeTags.isIncompleteCopy(copy.tags)
         ? Draft.nothing(copy.group)
         : Draft.of(
             copy.group,
             (complete ? "complete the copy " : "seal the copy ") + copy.name,
             () -> {
-              copy.tags.removeIf(tag -> complete && OwnTags.isArriving(List.of(tag)));
+              copy.tags.removeIf(tag -> complete && VolumeTags.isIncompleteCopy(List.of(tag)));
               copy.kind = Volume.Kind.THIN_SNAPSHOT;
               copy.readOnly = true;
             });
   }
 
-  private Draft rollBack(Change.RollBack change) throws StorageFailure {
+  private Draft rollBack(Change.RollBack change) throws StorageSystemException {
     var volume = volume(change.volume());
     var snapshot = volume(change.snapshot());
     if (!volume.uuid.equals(snapshot.origin) || snapshot.isInvalid()) {
@@ -317,7 +317,7 @@ final class MemoryPlans {
 
   // --- growth
 
-  private Draft extendVolume(Change.ExtendVolume change) throws StorageFailure {
+  private Draft extendVolume(Change.ExtendVolume change) throws StorageSystemException {
     var volume = volume(change.volume());
     var size = extents(change.sizeBytes());
     if (size < volume.sizeBytes) {
@@ -330,8 +330,8 @@ final class MemoryPlans {
     if (size > volume.sizeBytes) {
       effects.add(new Effect("extend " + volume.name, () -> volume.sizeBytes = size));
     }
-    if (change.fileSystem() == Change.WithFileSystem.GROW
-        || (change.fileSystem() == Change.WithFileSystem.GROW_IF_SEEN && volume.mounted)) {
+    if (change.fileSystem() == Change.FileSystemResize.GROW
+        || (change.fileSystem() == Change.FileSystemResize.GROW_IF_DETECTED && volume.mounted)) {
       checkMounted(volume);
       if (volume.fileSystemBytes < size) {
         effects.add(
@@ -348,7 +348,7 @@ final class MemoryPlans {
     }
   }
 
-  private Draft growFileSystem(Change.GrowFileSystem change) throws StorageFailure {
+  private Draft growFileSystem(Change.GrowFileSystem change) throws StorageSystemException {
     var volume = volume(change.volume());
     checkMounted(volume);
     return volume.fileSystemBytes >= volume.sizeBytes
@@ -359,7 +359,7 @@ final class MemoryPlans {
             () -> volume.fileSystemBytes = volume.sizeBytes);
   }
 
-  private Draft extendStore(Change.ExtendSnapshotStore change) throws StorageFailure {
+  private Draft extendStore(Change.ExtendSnapshotStore change) throws StorageSystemException {
     var snapshot = volume(change.snapshot());
     if (snapshot.isInvalid()) {
       throw new Refused("%s has overflowed".formatted(snapshot.name));
@@ -373,7 +373,7 @@ final class MemoryPlans {
         snapshot.group, "extend the store of " + snapshot.name, () -> snapshot.storeBytes = size);
   }
 
-  private Draft extendData(Change.ExtendPoolData change) throws StorageFailure {
+  private Draft extendData(Change.ExtendPoolData change) throws StorageSystemException {
     var pool = pool(change.pool());
     var size = extents(change.sizeBytes());
     checkRoom(pool.group, size - pool.dataBytes);
@@ -382,7 +382,7 @@ final class MemoryPlans {
         : Draft.of(pool.group, "extend the data of " + pool.name, () -> pool.dataBytes = size);
   }
 
-  private Draft extendMetadata(Change.ExtendPoolMetadata change) throws StorageFailure {
+  private Draft extendMetadata(Change.ExtendPoolMetadata change) throws StorageSystemException {
     var pool = pool(change.pool());
     var size = extents(change.sizeBytes());
     checkRoom(pool.group, 2 * (size - pool.metadataBytes));
@@ -392,7 +392,7 @@ final class MemoryPlans {
             pool.group, "extend the metadata of " + pool.name, () -> pool.metadataBytes = size);
   }
 
-  private Draft addDevices(Change.AddDevices change) throws StorageFailure {
+  private Draft addDevices(Change.AddDevices change) throws StorageSystemException {
     var group = store.groups.get(change.pool());
     if (group == null) {
       throw new NotFound("there is no group %s".formatted(change.pool()));
@@ -413,10 +413,10 @@ final class MemoryPlans {
 
   void addDevice(MemoryStore.Group group, String path, long bytes) {
     group.devices.add(
-        new Inventory.Device(store.nextUuid("pv"), path, group.uuid, new Usage(bytes, 0), false));
+        new Inventory.Device(store.nextUuid("pv"), path, group.uuid, new SpaceUsage(bytes, 0), false));
   }
 
-  private Draft trim(Change.Trim change) throws StorageFailure {
+  private Draft trim(Change.Trim change) throws StorageSystemException {
     var volume = volume(change.volume());
     checkMounted(volume);
     var pool = thinPoolOf(volume);
@@ -432,14 +432,14 @@ final class MemoryPlans {
 
   // --- settings
 
-  private Draft activate(Change.Activate change) throws StorageFailure {
+  private Draft activate(Change.Activate change) throws StorageSystemException {
     var volume = volume(change.volume());
     return volume.active == change.active()
         ? Draft.nothing(volume.group)
         : Draft.of(volume.group, "activate " + volume.name, () -> volume.active = change.active());
   }
 
-  private Draft setSelfExtension(Change.SetSelfExtension change) throws StorageFailure {
+  private Draft setSelfExtension(Change.SetAutoExtend change) throws StorageSystemException {
     var pool = pool(change.pool());
     return Draft.of(
         pool.group, "let the system extend " + pool.name, () -> pool.selfExtension = change.rule());

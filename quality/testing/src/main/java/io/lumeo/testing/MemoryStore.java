@@ -1,14 +1,14 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -35,7 +35,7 @@ final class MemoryStore {
   final Set<String> devicesInUse = new HashSet<>();
 
   /// What no pool or volume of this system can do.
-  final Set<Capability> lacking = EnumSet.noneOf(Capability.class);
+  final Set<StorageCapability> lacking = EnumSet.noneOf(StorageCapability.class);
 
   /// What precedes a volume's uuid in its network address; null if volumes are local devices.
   @Nullable String addressPrefix;
@@ -75,8 +75,8 @@ final class MemoryStore {
     long dataUsed;
     long metadataBytes;
     long metadataUsed;
-    Pool.@Nullable SelfExtension selfExtension;
-    Health health = Health.ok();
+    Pool.@Nullable AutoExtendRule selfExtension;
+    HealthStatus health = HealthStatus.ok();
 
     ThinPool(String uuid, String name, Group group) {
       this.uuid = uuid;
@@ -196,14 +196,14 @@ final class MemoryStore {
         group.name,
         SampleTraits.VOLUME_GROUP,
         null,
-        new Usage(group.sizeBytes(), usedBytes(group)),
+        new SpaceUsage(group.sizeBytes(), usedBytes(group)),
         null,
         EXTENT_BYTES,
         group.sequence,
         null,
         new TreeSet<>(),
-        Health.ok(),
-        EnumSet.of(Capability.ADD_DEVICES, Capability.EXTEND_DATA));
+        HealthStatus.ok(),
+        EnumSet.of(StorageCapability.ADD_DEVICES, StorageCapability.EXTEND_DATA));
   }
 
   Pool shown(ThinPool pool) {
@@ -213,8 +213,8 @@ final class MemoryStore {
         pool.name,
         standalone == null ? SampleTraits.THIN_POOL : standalone,
         standalone == null ? pool.group.uuid : null,
-        new Usage(pool.dataBytes, pool.dataUsed),
-        standalone != null ? null : new Usage(pool.metadataBytes, pool.metadataUsed),
+        new SpaceUsage(pool.dataBytes, pool.dataUsed),
+        standalone != null ? null : new SpaceUsage(pool.metadataBytes, pool.metadataUsed),
         64 << 10,
         pool.group.sequence,
         pool.selfExtension,
@@ -222,14 +222,14 @@ final class MemoryStore {
         pool.health,
         offered(
             EnumSet.of(
-                Capability.THIN_SNAPSHOT,
-                Capability.EXTEND_DATA,
-                Capability.EXTEND_METADATA,
-                Capability.EXTENDS_ITSELF,
-                Capability.TRIM)));
+                StorageCapability.THIN_SNAPSHOT,
+                StorageCapability.EXTEND_DATA,
+                StorageCapability.EXTEND_METADATA,
+                StorageCapability.AUTO_EXTEND,
+                StorageCapability.TRIM)));
   }
 
-  private Set<Capability> offered(EnumSet<Capability> possible) {
+  private Set<StorageCapability> offered(EnumSet<StorageCapability> possible) {
     possible.removeAll(lacking);
     return possible;
   }
@@ -254,50 +254,50 @@ final class MemoryStore {
             volume.readOnly,
             fileSystem(volume),
             volume.isInvalid()
-                ? new Health(Health.State.INVALID, volume.name + " has overflowed")
-                : Health.ok(),
+                ? new HealthStatus(HealthStatus.State.INVALID, volume.name + " has overflowed")
+                : HealthStatus.ok(),
             offered(capabilities(volume)),
-            Layout.PLAIN,
+            RaidLayout.LINEAR,
             new Volume.Attributes(volume.active ? address : null, null, null))
         .resolveAlias();
   }
 
-  private static @Nullable Usage data(Content volume) {
+  private static @Nullable SpaceUsage data(Content volume) {
     return switch (volume.kind) {
       case THICK, OTHER -> null;
-      case THIN, THIN_SNAPSHOT -> new Usage(volume.sizeBytes, volume.mappedBytes);
+      case THIN, THIN_SNAPSHOT -> new SpaceUsage(volume.sizeBytes, volume.mappedBytes);
       case CLASSIC_SNAPSHOT ->
-          new Usage(volume.storeBytes, Math.min(volume.storeUsed, volume.storeBytes));
+          new SpaceUsage(volume.storeBytes, Math.min(volume.storeUsed, volume.storeBytes));
     };
   }
 
-  private static @Nullable FileSystem fileSystem(Content volume) {
+  private static @Nullable FileSystemInfo fileSystem(Content volume) {
     return volume.isSnapshot() || volume.fileSystemBytes == 0
         ? null
-        : new FileSystem(
+        : new FileSystemInfo(
             "ext4",
             null,
             volume.mounted ? "/srv/" + volume.name : null,
-            volume.mounted ? new Usage(volume.fileSystemBytes, volume.fileSystemUsed) : null);
+            volume.mounted ? new SpaceUsage(volume.fileSystemBytes, volume.fileSystemUsed) : null);
   }
 
-  private static EnumSet<Capability> capabilities(Content volume) {
+  private static EnumSet<StorageCapability> capabilities(Content volume) {
     var can =
         switch (volume.kind) {
-          case THICK -> EnumSet.of(Capability.CLASSIC_SNAPSHOT, Capability.EXTEND_ONLINE);
+          case THICK -> EnumSet.of(StorageCapability.CLASSIC_SNAPSHOT, StorageCapability.EXTEND_ONLINE);
           case THIN ->
               EnumSet.of(
-                  Capability.THIN_SNAPSHOT,
-                  Capability.CLONE,
-                  Capability.EXTEND_ONLINE,
-                  Capability.TRIM);
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.CLONE,
+                  StorageCapability.EXTEND_ONLINE,
+                  StorageCapability.TRIM);
           case THIN_SNAPSHOT ->
-              EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.ROLL_BACK);
-          case CLASSIC_SNAPSHOT -> EnumSet.of(Capability.ROLL_BACK);
-          case OTHER -> EnumSet.noneOf(Capability.class);
+              EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.ROLL_BACK);
+          case CLASSIC_SNAPSHOT -> EnumSet.of(StorageCapability.ROLL_BACK);
+          case OTHER -> EnumSet.noneOf(StorageCapability.class);
         };
     if (volume.tags.contains(MANAGED)) {
-      can.add(Capability.TRASH);
+      can.add(StorageCapability.TRASH);
     }
     return can;
   }

@@ -1,22 +1,22 @@
 package io.lumeo.testing;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
@@ -134,7 +134,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   /// Without these capabilities: they are not shown, and the changes that need them are refused.
-  public synchronized MemorySystem without(Capability... capabilities) {
+  public synchronized MemorySystem without(StorageCapability... capabilities) {
     store.lacking.addAll(List.of(capabilities));
     return this;
   }
@@ -210,7 +210,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   /// Somebody overwrites parts of a thin volume: it has another content there than ever before.
-  public synchronized void overwrite(String uuid, Extent part) {
+  public synchronized void overwrite(String uuid, VolumeRange part) {
     content(uuid).blocks.overwrite(part);
   }
 
@@ -277,12 +277,12 @@ public final class MemorySystem implements StorageSystem {
   }
 
   /// The system extends a pool by itself, or does not.
-  public synchronized void setSelfExtension(String pool, Pool.@Nullable SelfExtension rule) {
+  public synchronized void setSelfExtension(String pool, Pool.@Nullable AutoExtendRule rule) {
     poolNamed(pool).selfExtension = rule;
   }
 
   /// How a pool is.
-  public synchronized void setHealth(String pool, Health health) {
+  public synchronized void setHealth(String pool, HealthStatus health) {
     poolNamed(pool).health = health;
   }
 
@@ -340,12 +340,12 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Inventory inventory() throws StorageFailure {
+  public synchronized Inventory inventory() throws StorageSystemException {
     failToRead();
     return store.inventory(clock.instant());
   }
 
-  private synchronized void failToRead() throws StorageFailure {
+  private synchronized void failToRead() throws StorageSystemException {
     var mishap = draw();
     if (mishap == null) {
       return;
@@ -354,16 +354,16 @@ public final class MemorySystem implements StorageSystem {
       case IS_NOT_REACHED, HANGS, HANGS_AFTERWARDS -> throw notReached();
       case ANSWERS_GARBAGE -> throw new IllegalStateException("the report makes no sense");
       case CRASHES, CRASHES_AFTERWARDS -> throw new Crash();
-      case FAILS, HALF, IS_UNDONE -> throw new StorageFailure.CommandFailed("the report failed");
+      case FAILS, HALF, IS_UNDONE -> throw new StorageSystemException.CommandFailed("the report failed");
     }
   }
 
-  private StorageFailure notReached() {
-    return new StorageFailure.Unreachable(name + " does not answer");
+  private StorageSystemException notReached() {
+    return new StorageSystemException.Unreachable(name + " does not answer");
   }
 
   @Override
-  public synchronized List<UsageSample> usage() throws StorageFailure {
+  public synchronized List<UsageSample> usage() throws StorageSystemException {
     failToRead();
     var samples = new ArrayList<UsageSample>();
     for (var pool : store.pools.values()) {
@@ -378,47 +378,47 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public synchronized SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     failToRead();
     var wanted = known(snapshot);
     if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "cannot list the changes of %s: it is not a thin snapshot".formatted(wanted.name));
     }
     return wanted.blocks.since(base == null ? new MemoryBlocks() : known(base).blocks);
   }
 
   @Override
-  public synchronized List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     failToRead();
     return known(snapshot).blocks.inherited();
   }
 
   /// Damages the block at a byte offset of a volume without a write.
-  public synchronized void corrupt(String volume, long offset) throws StorageFailure {
+  public synchronized void corrupt(String volume, long offset) throws StorageSystemException {
     known(volume).blocks.corrupt(offset);
   }
 
   /// Discards whole blocks of a volume.
-  public synchronized void discard(String volume, Extent range) throws StorageFailure {
+  public synchronized void discard(String volume, VolumeRange range) throws StorageSystemException {
     known(volume).blocks.empty(range);
   }
 
-  private MemoryStore.Content known(String uuid) throws StorageFailure.NotFound {
+  private MemoryStore.Content known(String uuid) throws StorageSystemException.NotFound {
     var volume = store.volumes.get(uuid);
     if (volume == null) {
-      throw new StorageFailure.NotFound("there is no volume " + uuid);
+      throw new StorageSystemException.NotFound("there is no volume " + uuid);
     }
     return volume;
   }
 
   @Override
-  public synchronized VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  public synchronized VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     failToRead();
     var content = known(volume);
     if (writable && content.kind != Volume.Kind.THIN) {
-      throw new StorageFailure.Refused("%s is whole, and not written to".formatted(content.name));
+      throw new StorageSystemException.Refused("%s is whole, and not written to".formatted(content.name));
     }
     return new MemoryParts(content.blocks, parts, this::failToRead);
   }
@@ -428,7 +428,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Plan plan(Change change) throws StorageFailure {
+  public synchronized Plan plan(Change change) throws StorageSystemException {
     failToRead();
     lastPlan++;
     return plan("%s-%08d".formatted(name, lastPlan), change, plans().draft(change));
@@ -452,27 +452,27 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+  public synchronized PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     var draft = plans().draft(plan.change());
     if (draft.group().sequence != plan.sequence()) {
-      throw new StorageFailure.Moved(
+      throw new StorageSystemException.StalePlan(
           "group %s is at sequence %d and the plan was made at %d"
               .formatted(draft.group().name, draft.group().sequence, plan.sequence()));
     }
     if (progress.isCancelled()) {
-      throw new StorageFailure.Cancelled("it was stopped before it began");
+      throw new StorageSystemException.Cancelled("it was stopped before it began");
     }
     var mishap = draw();
     return mishap == null ? done(plan, draft) : gone(plan, draft, mishap);
   }
 
-  private Outcome done(Plan plan, MemoryPlans.Draft draft) {
+  private PlanOutcome done(Plan plan, MemoryPlans.Draft draft) {
     var before = Set.copyOf(store.volumes.keySet());
     draft.effects().forEach(effect -> effect.action().run());
     changed(plan, draft);
     return outcome(
         plan,
-        Outcome.Result.DONE,
+        PlanOutcome.Result.DONE,
         store.volumes.keySet().stream().filter(uuid -> !before.contains(uuid)).toList());
   }
 
@@ -481,37 +481,37 @@ public final class MemorySystem implements StorageSystem {
     applied.add(plan);
   }
 
-  private static Outcome outcome(Plan plan, Outcome.Result result) {
+  private static PlanOutcome outcome(Plan plan, PlanOutcome.Result result) {
     return outcome(plan, result, List.of());
   }
 
-  private static Outcome outcome(Plan plan, Outcome.Result result, List<String> made) {
-    return new Outcome(
+  private static PlanOutcome outcome(Plan plan, PlanOutcome.Result result, List<String> made) {
+    return new PlanOutcome(
         plan.id(), result, made, plan.steps().stream().map(Plan.Step::title).toList(), List.of());
   }
 
-  private Outcome gone(Plan plan, MemoryPlans.Draft draft, Mishap mishap) throws StorageFailure {
+  private PlanOutcome gone(Plan plan, MemoryPlans.Draft draft, Mishap mishap) throws StorageSystemException {
     return switch (mishap) {
-      case FAILS -> throw new StorageFailure.CommandFailed(plan.id() + " failed");
+      case FAILS -> throw new StorageSystemException.CommandFailed(plan.id() + " failed");
       case HANGS -> {
         begun(plan, 0);
-        throw new StorageFailure.TimedOut(plan.id() + " did not end");
+        throw new StorageSystemException.TimedOut(plan.id() + " did not end");
       }
       case HANGS_AFTERWARDS -> {
         done(plan, draft);
         begun(plan, plan.steps().size());
-        throw new StorageFailure.TimedOut(plan.id() + " did not end");
+        throw new StorageSystemException.TimedOut(plan.id() + " did not end");
       }
       case HALF -> {
         draft.effects().getFirst().action().run();
         changed(plan, draft);
         begun(plan, 1);
-        throw new StorageFailure.Partial(
+        throw new StorageSystemException.PartiallyApplied(
             "only the first step of %s was done".formatted(plan.id()), new Exception("half"));
       }
       case IS_UNDONE -> {
         draft.group().sequence += 2;
-        yield outcome(plan, Outcome.Result.UNDONE);
+        yield outcome(plan, PlanOutcome.Result.UNDONE);
       }
       case IS_NOT_REACHED -> throw notReached();
       case ANSWERS_GARBAGE -> {
@@ -534,17 +534,17 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized List<UnfinishedPlan> unfinished() throws StorageFailure {
+  public synchronized List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
     failToRead();
     return List.copyOf(unfinished.values());
   }
 
   @Override
-  public synchronized Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
+  public synchronized PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
     failToRead();
     var known = unfinished.remove(plan.plan().id());
     if (known == null || known.stepsDone() == 0) {
-      return outcome(plan.plan(), Outcome.Result.UNDONE);
+      return outcome(plan.plan(), PlanOutcome.Result.UNDONE);
     }
     if (known.stepsDone() < plan.plan().steps().size()) {
       var rest = plans().draft(plan.plan().change());
@@ -552,36 +552,36 @@ public final class MemorySystem implements StorageSystem {
         done(plan.plan(), rest);
       }
     }
-    return outcome(plan.plan(), Outcome.Result.DONE);
+    return outcome(plan.plan(), PlanOutcome.Result.DONE);
   }
 
   @Override
-  public synchronized Inspection inspect(InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+  public synchronized InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     failToRead();
     if (progress.isCancelled()) {
-      throw new StorageFailure.Cancelled("the inspection was stopped");
+      throw new StorageSystemException.Cancelled("the inspection was stopped");
     }
     inspections.add(request);
     var snapshot = store.volumes.get(request.snapshot());
     if (snapshot == null) {
-      throw new StorageFailure.NotFound("there is no snapshot " + request.snapshot());
+      throw new StorageSystemException.NotFound("there is no snapshot " + request.snapshot());
     }
     if (snapshot.tooSlow) {
-      throw new StorageFailure.TimedOut("the inspection took too long");
+      throw new StorageSystemException.TimedOut("the inspection took too long");
     }
     if (!snapshot.verifiable || snapshot.raw) {
-      var verdict = Inspection.Verdict.NOT_VERIFIABLE;
+      var verdict = InspectionReport.Verdict.NOT_VERIFIABLE;
       var finding =
           snapshot.raw
-              ? Inspection.Finding.withoutSignature("look", verdict)
-              : new Inspection.Finding("look", verdict, "it holds ntfs");
-      return new Inspection(List.of(finding), List.of());
+              ? InspectionReport.CheckOutcome.withoutSignature("look", verdict)
+              : new InspectionReport.CheckOutcome("look", verdict, "it holds ntfs");
+      return new InspectionReport(List.of(finding), List.of());
     }
-    var findings = new ArrayList<Inspection.Finding>();
+    var findings = new ArrayList<InspectionReport.CheckOutcome>();
     if (request.checkFileSystem()) {
       findings.add(
-          new Inspection.Finding(
+          new InspectionReport.CheckOutcome(
               "check the file system",
               snapshot.readable && !snapshot.isInvalid(),
               snapshot.readable ? "nothing is wrong" : "its superblock is gone"));
@@ -589,21 +589,21 @@ public final class MemorySystem implements StorageSystem {
     request
         .sentinels()
         .forEach(path ->
-            findings.add(new Inspection.Finding("find " + path, snapshot.readable, "looked for")));
+            findings.add(new InspectionReport.CheckOutcome("find " + path, snapshot.readable, "looked for")));
     request
         .checksums()
         .forEach((path, sum) ->
-            findings.add(new Inspection.Finding("checksum of " + path, snapshot.readable, sum)));
+            findings.add(new InspectionReport.CheckOutcome("checksum of " + path, snapshot.readable, sum)));
     var copied = new ArrayList<String>();
     for (var path : request.copyOut()) {
-      findings.add(new Inspection.Finding("copy " + path, snapshot.readable, path));
+      findings.add(new InspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
       if (snapshot.readable && request.downloadTo() != null) {
         copied.add(download(path, request.downloadTo()));
       } else if (snapshot.readable) {
         copied.add(request.copyTo() + "/" + path.substring(path.lastIndexOf('/') + 1));
       }
     }
-    return new Inspection(findings, copied);
+    return new InspectionReport(findings, copied);
   }
 
   /// Every file holds its own path.
@@ -618,7 +618,7 @@ public final class MemorySystem implements StorageSystem {
   /// Its volumes share no blocks, so each frees all that it holds.
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var volume : inventory().volumes()) {
       if (volumes.contains(volume.uuid())) {

@@ -4,9 +4,9 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +36,7 @@ public final class SampleDataPool {
             false,
             false,
             null,
-            Health.ok(),
+            HealthStatus.ok(),
             Set.of());
     return new Inventory(
         "host",
@@ -51,8 +51,8 @@ public final class SampleDataPool {
   }
 
   private static Pool pool(String name, PoolTraits traits, long sizeBytes) {
-    var empty = new Usage(sizeBytes, 0);
+    var empty = new SpaceUsage(sizeBytes, 0);
     return new Pool(
-        name, name, traits, null, empty, null, 1, 1, null, new TreeSet<>(), Health.ok(), Set.of());
+        name, name, traits, null, empty, null, 1, 1, null, new TreeSet<>(), HealthStatus.ok(), Set.of());
   }
 }

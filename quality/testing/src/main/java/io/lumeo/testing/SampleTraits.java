@@ -4,7 +4,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.util.Map;
 
 /// Pool traits like those of the real drivers, for tests of modules that know no driver.
@@ -24,7 +24,7 @@ public final class SampleTraits {
 
   /// Allocates volumes fully, and holds other pools.
   public static final PoolTraits VOLUME_GROUP =
-      new PoolTraits("volume group", false, true, null, false, null, SnapshotNames.PLAIN, REMEDIES);
+      new PoolTraits("volume group", false, true, null, false, null, SnapshotNamingRules.DEFAULT, REMEDIES);
 
   /// Thin, and draws from a group.
   public static final PoolTraits THIN_POOL =
@@ -35,7 +35,7 @@ public final class SampleTraits {
           (long) (15.81 * (1L << 30)),
           true,
           new PoolTraits.SnapshotLimits("LVM", 4L << 20, 25),
-          SnapshotNames.PLAIN,
+          SnapshotNamingRules.DEFAULT,
           REMEDIES);
 
   /// Thin, and stands alone.
@@ -47,7 +47,7 @@ public final class SampleTraits {
           null,
           false,
           null,
-          SnapshotNames.PLAIN,
+          SnapshotNamingRules.DEFAULT,
           new PoolRemedies(
               Map.of(),
               "Stop the process that has the pool open, then check the pool.",

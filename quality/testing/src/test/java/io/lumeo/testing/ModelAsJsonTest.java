@@ -7,11 +7,11 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,13 +24,13 @@ class ModelAsJsonTest {
       classes = {
         Change.class,
         UnfinishedPlan.class,
-        Outcome.class,
+        PlanOutcome.class,
         Inventory.class,
         UsageSample.class,
-        Delta.class,
+        SnapshotDelta.class,
         SnapshotSpace.class,
         InspectionRequest.class,
-        Inspection.class
+        InspectionReport.class
       })
   void itIsReadBackAsItWasWritten(Class<?> type) throws InvalidJsonException {
     RecordSamples.assertRoundTrip(type);

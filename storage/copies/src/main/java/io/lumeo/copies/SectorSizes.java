@@ -1,9 +1,9 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -18,18 +18,18 @@ public record SectorSizes(int contentBytes, int targetBytes) {
 
   /// The sizes for copying a volume or snapshot into the pool with this uuid.
   ///
-  /// @throws StorageFailure if either system cannot be queried
+  /// @throws StorageSystemException if either system cannot be queried
   public static SectorSizes of(
       StorageSystem source, Volume volume, StorageSystem target, String pool)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new SectorSizes(ofContent(source, volume), target.sectorBytes(pool));
   }
 
   /// The sector size that a volume's content was written for, in bytes.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  public static int ofContent(StorageSystem system, Volume volume) throws StorageFailure {
-    var recorded = OwnTags.sectorSizeIn(volume.tags());
+  /// @throws StorageSystemException if the system cannot be queried
+  public static int ofContent(StorageSystem system, Volume volume) throws StorageSystemException {
+    var recorded = VolumeTags.sectorSizeIn(volume.tags());
     return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());
   }
 
@@ -37,7 +37,7 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   public SortedSet<String> addTo(Collection<String> tags) {
     var all = new TreeSet<>(tags);
     if (contentBytes != targetBytes) {
-      all.add(OwnTags.sectorSize(contentBytes));
+      all.add(VolumeTags.sectorSize(contentBytes));
     }
     return all;
   }

@@ -4,17 +4,17 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.IncompleteCopies;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 ///
 /// A copy starts as a clone of an earlier copy and receives the delta. It is then made read-only
 /// and compared with its source, and only then marked as complete. The earlier copy and its source
-/// are checked for modifications first; see [CopyVerifier]. An interrupted copy is resumed. A tag
+/// are checked for modifications first; see [SnapshotCopyVerifier]. An interrupted copy is resumed. A tag
 /// on the copy names its source, so neither side keeps state.
 ///
 /// The last copied snapshot is held on the source until the next copy is complete; without it the
@@ -40,22 +40,22 @@ import java.util.stream.Stream;
 public final class SnapshotCopier {
   private final StorageSystem source;
   private final StorageSystem target;
-  private final Applier applier;
+  private final ChangeApplier applier;
 
   /// Plans and applies a change on either system.
   @FunctionalInterface
-  public interface Applier {
+  public interface ChangeApplier {
     /// Plans and applies the change.
     ///
-    /// @throws StorageFailure if the change is rejected or fails
-    Outcome apply(StorageSystem system, Change change) throws StorageFailure;
+    /// @throws StorageSystemException if the change is rejected or fails
+    PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException;
 
     /// Like [#apply], but treats a rollback as a failure.
     ///
-    /// @throws StorageFailure if the change is rejected, fails or is rolled back
-    default Outcome complete(StorageSystem system, Change change) throws StorageFailure {
+    /// @throws StorageSystemException if the change is rejected, fails or is rolled back
+    default PlanOutcome applyOrThrow(StorageSystem system, Change change) throws StorageSystemException {
       var outcome = apply(system, change);
-      if (outcome.result() == Outcome.Result.UNDONE) {
+      if (outcome.result() == PlanOutcome.Result.UNDONE) {
         throw new CommandFailed(
             "%s could not %s and rolled the change back; retry the copy"
                 .formatted(system.name(), change.kind().replace('-', ' ')));
@@ -66,7 +66,7 @@ public final class SnapshotCopier {
 
   /// @param source the system that has the snapshots
   /// @param target the system that receives the copies
-  public SnapshotCopier(StorageSystem source, StorageSystem target, Applier applier) {
+  public SnapshotCopier(StorageSystem source, StorageSystem target, ChangeApplier applier) {
     this.applier = applier;
     this.source = source;
     this.target = target;
@@ -78,100 +78,100 @@ public final class SnapshotCopier {
   /// @param pool the UUID of the target pool
   /// @throws NotFound if the snapshot does not exist
   /// @throws Refused if it is not a complete, read-only snapshot
-  public CopyProposal propose(String snapshot, String pool) throws StorageFailure {
-    return propose(snapshot, pool, source.outline(), target.outline());
+  public CopyPreview preview(String snapshot, String pool) throws StorageSystemException {
+    return preview(snapshot, pool, source.basicInventory(), target.basicInventory());
   }
 
-  /// Like [#propose], with all the checks of [#copy].
+  /// Like [#preview], with all the checks of [#copy].
   ///
-  /// @throws StorageFailure if the copy would be rejected or would not fit
-  public CopyProposal rehearse(CopyRequest request) throws StorageFailure {
-    var there = target.outline();
-    var proposal = propose(request.snapshot(), request.pool(), source.outline(), there);
-    if (proposal.there().isEmpty() && proposal.begun().isEmpty()) {
-      room(there, request.pool()).check(proposal.delta().written());
-      var _ = target.plan(beginning(request, proposal, request.tags()));
+  /// @throws StorageSystemException if the copy would be rejected or would not fit
+  public CopyPreview dryRun(SnapshotCopyRequest request) throws StorageSystemException {
+    var targetInventory = target.basicInventory();
+    var proposal = preview(request.snapshot(), request.pool(), source.basicInventory(), targetInventory);
+    if (proposal.existing().isEmpty() && proposal.resumable().isEmpty()) {
+      targetSpace(targetInventory, request.pool()).check(proposal.delta().written());
+      var _ = target.plan(beginCopyChange(request, proposal, request.tags()));
     }
     return proposal;
   }
 
-  private CopyProposal propose(String uuid, String pool, Inventory here, Inventory there)
-      throws StorageFailure {
-    var snapshot = here.volume(uuid).orElseThrow(() -> gone(source, uuid));
-    checkUnchanging(here, snapshot);
-    var pairs = pairs(snapshot, pool, here, there).filter(CopyPair::isReadOnly).toList();
-    var whole =
+  private CopyPreview preview(String uuid, String pool, Inventory sourceInventory, Inventory targetInventory)
+      throws StorageSystemException {
+    var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
+    checkImmutable(sourceInventory, snapshot);
+    var pairs = pairs(snapshot, pool, sourceInventory, targetInventory).filter(SnapshotCopyPair::isReadOnly).toList();
+    var existing =
         pairs.stream()
             .filter(pair -> isCopyOf(pair.copy(), uuid))
-            .map(CopyPair::copy)
+            .map(SnapshotCopyPair::copy)
             .findFirst()
-            .or(() -> original(snapshot, pool, there));
-    if (whole.isPresent()) {
-      return new CopyProposal(
-          snapshot, whole, Optional.empty(), Optional.empty(), new Delta(List.of(), List.of()));
+            .or(() -> original(snapshot, pool, targetInventory));
+    if (existing.isPresent()) {
+      return new CopyPreview(
+          snapshot, existing, Optional.empty(), Optional.empty(), new SnapshotDelta(List.of(), List.of()));
     }
-    for (var begun : incompleteCopies(snapshot, pool, there)) {
-      var began = OwnTags.arrivingOnIn(begun.tags());
-      var older = began.flatMap(id -> withContentOf(id, here)).filter(Volume::readOnly);
-      if (isCopyOf(begun, uuid) && (began.isEmpty() || older.isPresent())) {
+    for (var incomplete : incompleteCopies(snapshot, pool, targetInventory)) {
+      var baseUuid = VolumeTags.copyBaseIn(incomplete.tags());
+      var older = baseUuid.flatMap(id -> withContentOf(id, sourceInventory)).filter(Volume::readOnly);
+      if (isCopyOf(incomplete, uuid) && (baseUuid.isEmpty() || older.isPresent())) {
         var base =
             pairs.stream().filter(pair -> older.equals(Optional.of(pair.snapshot()))).findFirst();
-        return new CopyProposal(
-            snapshot, Optional.empty(), Optional.of(begun), base, delta(snapshot, older, pool));
+        return new CopyPreview(
+            snapshot, Optional.empty(), Optional.of(incomplete), base, delta(snapshot, older, pool));
       }
     }
     var base = closest(snapshot, pairs.stream());
-    return new CopyProposal(
+    return new CopyPreview(
         snapshot,
         Optional.empty(),
         Optional.empty(),
         base,
-        delta(snapshot, base.map(CopyPair::snapshot), pool));
+        delta(snapshot, base.map(SnapshotCopyPair::snapshot), pool));
   }
 
   /// Checks that the source cannot change while it is copied.
   ///
   /// @throws Refused if it is not a complete, read-only snapshot
-  public static void checkUnchanging(Inventory here, Volume snapshot) throws Refused {
-    IncompleteCopies.check(snapshot);
+  public static void checkImmutable(Inventory sourceInventory, Volume snapshot) throws Refused {
+    IncompleteCopyValidator.check(snapshot);
     if (!snapshot.isSnapshot()) {
       throw new Refused(
           "%s is not a snapshot and could change during the copy; take a snapshot first"
-              .formatted(here.nameOf(snapshot)));
+              .formatted(sourceInventory.nameOf(snapshot)));
     }
     if (!snapshot.readOnly()) {
       throw new Refused(
           ("%s is writable, so its copy could diverge; make it read-only first, or take a"
               + " read-only snapshot")
-              .formatted(here.nameOf(snapshot)));
+              .formatted(sourceInventory.nameOf(snapshot)));
     }
   }
 
   /// The original snapshot, when a copy is sent back to its source.
-  private static Optional<Volume> original(Volume copy, String pool, Inventory there) {
-    return OwnTags.copiedIn(copy.tags())
-        .filter(_ -> !copy.tags().contains(OwnTags.DIVERGED))
-        .flatMap(there::volume)
+  private static Optional<Volume> original(Volume copy, String pool, Inventory targetInventory) {
+    return VolumeTags.copySourceIn(copy.tags())
+        .filter(_ -> !copy.tags().contains(VolumeTags.DIVERGED))
+        .flatMap(targetInventory::volume)
         .filter(snapshot ->
             snapshot.isSnapshot() && snapshot.readOnly() && snapshot.pool().equals(pool));
   }
 
-  private Delta delta(Volume snapshot, Optional<Volume> older, String pool) throws StorageFailure {
+  private SnapshotDelta delta(Volume snapshot, Optional<Volume> older, String pool) throws StorageSystemException {
     return source
         .delta(snapshot.uuid(), older.map(Volume::uuid).orElse(null))
         .alignedTo(target.sectorBytes(pool), snapshot.sizeBytes());
   }
 
   /// The incomplete copies in a pool of any snapshot of the same volume.
-  private static List<Volume> incompleteCopies(Volume snapshot, String pool, Inventory there) {
-    return there.volumes().stream()
-        .filter(copy -> copy.isIncompleteCopy() && !OwnTags.isInTrash(copy.tags()))
+  private static List<Volume> incompleteCopies(Volume snapshot, String pool, Inventory targetInventory) {
+    return targetInventory.volumes().stream()
+        .filter(copy -> copy.isIncompleteCopy() && !VolumeTags.isInTrash(copy.tags()))
         .filter(copy -> copy.pool().equals(pool) && originOf(snapshot).equals(copy.origin()))
         .toList();
   }
 
   private static boolean isCopyOf(Volume copy, String snapshot) {
-    return OwnTags.copiedIn(copy.tags()).filter(snapshot::equals).isPresent();
+    return VolumeTags.copySourceIn(copy.tags()).filter(snapshot::equals).isPresent();
   }
 
   /// The uuid of a snapshot's volume. One with an unknown origin is its own lineage.
@@ -185,50 +185,50 @@ public final class SnapshotCopier {
   public static String volumeName(Inventory inventory, Volume snapshot) {
     return inventory
         .volume(originOf(snapshot))
-        .map(volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name()))
-        .or(() -> OwnTags.copiedVolumeIn(snapshot.tags()))
+        .map(volume -> VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name()))
+        .or(() -> VolumeTags.copiedVolumeIn(snapshot.tags()))
         .orElse(snapshot.name());
   }
 
-  private static NotFound gone(StorageSystem system, String uuid) {
+  private static NotFound notFound(StorageSystem system, String uuid) {
     return new NotFound(
         "%s no longer exists on %s"
             .formatted(HumanFormat.sanitize(uuid), system.name()));
   }
 
   /// The snapshot with this UUID, or one that is tagged as having the same content.
-  private static Optional<Volume> withContentOf(String uuid, Inventory here) {
-    return here.volume(uuid)
+  private static Optional<Volume> withContentOf(String uuid, Inventory sourceInventory) {
+    return sourceInventory.volume(uuid)
         .or(() ->
-            here.volumes().stream()
-                .filter(one -> one.tags().contains(OwnTags.sameAs(uuid)))
+            sourceInventory.volumes().stream()
+                .filter(one -> one.tags().contains(VolumeTags.sameAs(uuid)))
                 .findFirst());
   }
 
   /// The snapshots of the same volume that both systems have, according to their tags.
-  private static Stream<CopyPair> pairs(
-      Volume snapshot, String pool, Inventory here, Inventory there) {
+  private static Stream<SnapshotCopyPair> pairs(
+      Volume snapshot, String pool, Inventory sourceInventory, Inventory targetInventory) {
     return Stream.concat(
-            CopyPair.allOf(originOf(snapshot), pool, here, there),
-            moved(snapshot, pool, here, there))
+            SnapshotCopyPair.allOf(originOf(snapshot), pool, sourceInventory, targetInventory),
+            migrationPairs(snapshot, pool, sourceInventory, targetInventory))
         .filter(pair -> !pair.isDiverged() && pair.canBeBaseOf(snapshot));
   }
 
   /// The snapshot pairs left by a migration of the volume out of that pool.
-  private static Stream<CopyPair> moved(
-      Volume snapshot, String pool, Inventory here, Inventory there) {
-    return here.snapshotsOf(originOf(snapshot)).stream()
+  private static Stream<SnapshotCopyPair> migrationPairs(
+      Volume snapshot, String pool, Inventory sourceInventory, Inventory targetInventory) {
+    return sourceInventory.snapshotsOf(originOf(snapshot)).stream()
         .flatMap(first ->
-            OwnTags.sameAsIn(first.tags())
-                .flatMap(there::volume)
+            VolumeTags.sameAsIn(first.tags())
+                .flatMap(targetInventory::volume)
                 .filter(last -> last.isSnapshot() && last.readOnly() && last.pool().equals(pool))
-                .filter(last -> !OwnTags.isInTrash(last.tags()))
-                .map(last -> new CopyPair(first, last))
+                .filter(last -> !VolumeTags.isInTrash(last.tags()))
+                .map(last -> new SnapshotCopyPair(first, last))
                 .stream());
   }
 
   /// The common snapshot closest in time.
-  private static Optional<CopyPair> closest(Volume snapshot, Stream<CopyPair> common) {
+  private static Optional<SnapshotCopyPair> closest(Volume snapshot, Stream<SnapshotCopyPair> common) {
     var takenAt = takenAt(snapshot);
     return common.min(
         Comparator.comparing(base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
@@ -237,18 +237,18 @@ public final class SnapshotCopier {
   /// The creation time of a snapshot; for a copy, that of its source.
   public static Instant takenAt(Volume snapshot) {
     var createdAt = snapshot.createdAt();
-    return OwnTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
+    return VolumeTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
   }
 
   /// Copies a snapshot, resuming an earlier attempt if possible. On return, the copy equals the
   /// snapshot.
   ///
-  /// @throws StorageFailure.OutOfSpace if it would not fit; checked before starting and again
+  /// @throws StorageSystemException.OutOfSpace if it would not fit; checked before starting and again
   ///     before each batch
-  /// @throws StorageFailure.Cancelled if it is cancelled; the next attempt resumes it
-  /// @throws StorageFailure.CommandFailed if the new copy differs from the snapshot; it is deleted
-  public Copied copy(CopyRequest request, ProgressMonitor progress) throws StorageFailure {
-    var operation = new Operation(request, progress);
+  /// @throws StorageSystemException.Cancelled if it is cancelled; the next attempt resumes it
+  /// @throws StorageSystemException.CommandFailed if the new copy differs from the snapshot; it is deleted
+  public CopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress) throws StorageSystemException {
+    var operation = new CopyOperation(request, progress);
     while (true) {
       var copied = operation.attempt();
       if (copied.isPresent()) {
@@ -258,42 +258,42 @@ public final class SnapshotCopier {
   }
 
   /// One call of [#copy]. An attempt that finds a modified copy excludes it from the next attempt.
-  private final class Operation {
+  private final class CopyOperation {
     private final ProgressMonitor progress;
-    private final CopyVerifier verifier;
+    private final SnapshotCopyVerifier verifier;
     private final Set<String> warnings = new LinkedHashSet<>();
-    private CopyRequest request;
+    private SnapshotCopyRequest request;
     private long transferredBytes;
 
-    Operation(CopyRequest request, ProgressMonitor progress) {
+    CopyOperation(SnapshotCopyRequest request, ProgressMonitor progress) {
       this.request = request;
       this.progress = progress;
-      this.verifier = new CopyVerifier(source, target, progress);
+      this.verifier = new SnapshotCopyVerifier(source, target, progress);
     }
 
     /// Returns empty if another attempt is needed.
-    Optional<Copied> attempt() throws StorageFailure {
-      var here = source.outline();
-      var there = target.outline();
-      var proposal = propose(request.snapshot(), request.pool(), here, there);
+    Optional<CopyResult> attempt() throws StorageSystemException {
+      var sourceInventory = source.basicInventory();
+      var targetInventory = target.basicInventory();
+      var proposal = preview(request.snapshot(), request.pool(), sourceInventory, targetInventory);
       var copied =
-          proposal.there().isPresent()
-              ? verifyExisting(new CopyPair(proposal.snapshot(), proposal.there().get()))
-              : create(proposal, here, there);
+          proposal.existing().isPresent()
+              ? verifyExisting(new SnapshotCopyPair(proposal.snapshot(), proposal.existing().get()))
+              : create(proposal, sourceInventory, targetInventory);
       if (copied.isPresent()) {
-        releaseOlderHolds(request, here);
+        releaseOlderHolds(request, sourceInventory);
       }
       return copied;
     }
 
-    private Optional<Copied> verifyExisting(CopyPair pair) throws StorageFailure {
+    private Optional<CopyResult> verifyExisting(SnapshotCopyPair pair) throws StorageSystemException {
       if (!stillMatches(pair)) {
         if (isCopyOf(pair.copy(), request.snapshot())) {
           reject(target, pair);
         } else {
           reject(
               source,
-              new CopyPair(
+              new SnapshotCopyPair(
                   /* snapshot= */ pair.copy(),
                   /* copy= */ pair.snapshot())); // a reverse copy
         }
@@ -303,69 +303,69 @@ public final class SnapshotCopier {
       return Optional.of(result(pair.copy(), Optional.empty(), true));
     }
 
-    private Optional<Copied> create(CopyProposal proposal, Inventory here, Inventory there)
-        throws StorageFailure {
+    private Optional<CopyResult> create(CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
+        throws StorageSystemException {
       var snapshot = proposal.snapshot();
-      closest(snapshot, pairs(snapshot, request.pool(), here, there))
+      closest(snapshot, pairs(snapshot, request.pool(), sourceInventory, targetInventory))
           .filter(pair -> !pair.isReadOnly())
           .ifPresent(pair ->
               warnings.add(
                   "%s or its copy %s was made writable and is not used as the base"
                       .formatted(pair.snapshot().name(), pair.copy().name())));
-      removeUnresumable(request, proposal, here, there);
-      var room = room(there, request.pool());
-      var copy = beginOrResume(proposal, room);
+      removeUnresumable(request, proposal, sourceInventory, targetInventory);
+      var targetSpace = targetSpace(targetInventory, request.pool());
+      var copy = beginOrResume(proposal, targetSpace);
       // Not earlier: a refused copy would leave the hold.
       hold(snapshot, request.holder());
       // After cloning, or a write to the base between the check and the clone would go unnoticed.
       if (proposal.base().isPresent() && !stillMatches(proposal.base().get())) {
-        applier.complete(target, new Change.Purge(copy));
+        applier.applyOrThrow(target, new Change.Purge(copy));
         reject(target, proposal.base().get());
         return Optional.empty();
       }
 
-      if (proposal.begun().filter(Volume::readOnly).isEmpty()) {
-        makeLargeEnough(copy, proposal);
+      if (proposal.resumable().filter(Volume::readOnly).isEmpty()) {
+        extendIfNeeded(copy, proposal);
         transferredBytes +=
-            new Transfer(source, snapshot.uuid(), target, copy, room, progress)
-                .transfer(proposal.delta(), proposal.begun().isPresent());
-        applier.complete(target, new Change.SealCopy(copy));
+            new DeltaTransfer(source, snapshot.uuid(), target, copy, targetSpace, progress)
+                .transfer(proposal.delta(), proposal.resumable().isPresent());
+        applier.applyOrThrow(target, new Change.SealCopy(copy));
       }
       return verifyAndComplete(proposal, copy);
     }
 
-    private String beginOrResume(CopyProposal proposal, TargetSpace room) throws StorageFailure {
+    private String beginOrResume(CopyPreview proposal, TargetSpaceChecker targetSpace) throws StorageSystemException {
       var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
       warnings.addAll(sectors.warnings());
-      if (proposal.begun().isPresent()) {
-        var begun = proposal.begun().get();
+      if (proposal.resumable().isPresent()) {
+        var incomplete = proposal.resumable().get();
         // Keep the name if it must start over. A policy's tags record the requested name, and a
         // copy with another one would count as renamed.
-        if (!OwnTags.isOfPolicy(request.tags())) {
-          request = JsonRecordMapper.with(request, "name", begun.name());
+        if (!VolumeTags.hasPolicy(request.tags())) {
+          request = JsonRecordMapper.with(request, "name", incomplete.name());
         }
-        return begun.uuid();
+        return incomplete.uuid();
       }
-      room.check(proposal.delta().written());
-      return begin(beginning(request, proposal, sectors.addTo(request.tags())));
+      targetSpace.check(proposal.delta().written());
+      return begin(beginCopyChange(request, proposal, sectors.addTo(request.tags())));
     }
 
-    private Optional<Copied> verifyAndComplete(CopyProposal proposal, String uuid)
-        throws StorageFailure {
-      var copy = target.outline().volume(uuid).orElseThrow(() -> gone(target, uuid));
-      var pair = new CopyPair(proposal.snapshot(), copy);
-      var fingerprint = verifier.fingerprint(pair).map(OwnTags::fingerprint);
+    private Optional<CopyResult> verifyAndComplete(CopyPreview proposal, String uuid)
+        throws StorageSystemException {
+      var copy = target.basicInventory().volume(uuid).orElseThrow(() -> notFound(target, uuid));
+      var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
+      var fingerprint = verifier.fingerprint(pair).map(VolumeTags::fingerprint);
       if (verifier.matches(pair, proposal.base())) {
-        applier.complete(target, new Change.CompleteCopy(uuid));
+        applier.applyOrThrow(target, new Change.CompleteCopy(uuid));
         if (fingerprint.isPresent()) {
-          applier.complete(
+          applier.applyOrThrow(
               target,
               new Change.SetTags(uuid, new TreeSet<>(Set.of(fingerprint.get())), new TreeSet<>()));
         }
         return Optional.of(result(copy, proposal.base(), false));
       }
-      applier.complete(target, new Change.Purge(uuid));
-      if (proposal.begun().isEmpty()) {
+      applier.applyOrThrow(target, new Change.Purge(uuid));
+      if (proposal.resumable().isEmpty()) {
         throw new CommandFailed(
             "the new copy %s on %s differed from its source and was deleted; check that nothing else writes to it, and check the disks and the network, then copy again"
                 .formatted(copy.name(), target.name()));
@@ -378,22 +378,22 @@ public final class SnapshotCopier {
 
     /// Checks a pair in the direction in which it was copied. In a reverse copy, the source's size
     /// may be the one that was rounded up.
-    private boolean stillMatches(CopyPair pair) throws StorageFailure {
+    private boolean stillMatches(SnapshotCopyPair pair) throws StorageSystemException {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
-          : new CopyVerifier(/* source= */ target, /* target= */ source, progress)
-              .stillMatches(new CopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
+          : new SnapshotCopyVerifier(/* source= */ target, /* target= */ source, progress)
+              .stillMatches(new SnapshotCopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
     }
 
-    private void reject(StorageSystem systemOfCopy, CopyPair pair) throws StorageFailure {
-      applier.complete(systemOfCopy, pair.markDiverged(true));
+    private void reject(StorageSystem systemOfCopy, SnapshotCopyPair pair) throws StorageSystemException {
+      applier.applyOrThrow(systemOfCopy, pair.markDiverged(true));
       warnings.add(
           "%s or its copy %s was modified, so that copy is marked as diverged and was not used"
               .formatted(pair.snapshot().name(), pair.copy().name()));
     }
 
-    private Copied result(Volume copy, Optional<CopyPair> base, boolean unchanged) {
-      return new Copied(
+    private CopyResult result(Volume copy, Optional<SnapshotCopyPair> base, boolean unchanged) {
+      return new CopyResult(
           copy.uuid(),
           copy.name(),
           transferredBytes,
@@ -406,37 +406,37 @@ public final class SnapshotCopier {
   /// Removes incomplete copies of the volume that cannot be resumed because their source or base is
   /// gone.
   private void removeUnresumable(
-      CopyRequest request, CopyProposal proposal, Inventory here, Inventory there)
-      throws StorageFailure {
-    var kept = proposal.begun().map(Volume::uuid);
-    for (var copy : incompleteCopies(proposal.snapshot(), request.pool(), there)) {
+      SnapshotCopyRequest request, CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
+      throws StorageSystemException {
+    var kept = proposal.resumable().map(Volume::uuid);
+    for (var copy : incompleteCopies(proposal.snapshot(), request.pool(), targetInventory)) {
       boolean isUnresumable =
           !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
-                  || OwnTags.copiedIn(copy.tags()).flatMap(here::volume).isEmpty());
+                  || VolumeTags.copySourceIn(copy.tags()).flatMap(sourceInventory::volume).isEmpty());
       if (isUnresumable) {
-        applier.complete(target, new Change.Purge(copy.uuid()));
+        applier.applyOrThrow(target, new Change.Purge(copy.uuid()));
       }
     }
   }
 
-  private TargetSpace room(Inventory there, String pool) throws NotFound {
-    return there
+  private TargetSpaceChecker targetSpace(Inventory targetInventory, String pool) throws NotFound {
+    return targetInventory
         .dataPool(pool)
-        .map(found -> new TargetSpace(target, found))
+        .map(found -> new TargetSpaceChecker(target, found))
         .orElseThrow(() ->
-            new NotFound("%s no longer has pool %s".formatted(there.system(), pool)));
+            new NotFound("%s no longer has pool %s".formatted(targetInventory.system(), pool)));
   }
 
-  private String begin(Change.BeginCopy change) throws StorageFailure {
-    return applier.complete(target, change).volumes().stream()
-        .filter(made -> !made.equals(change.base()))
+  private String begin(Change.BeginCopy change) throws StorageSystemException {
+    return applier.applyOrThrow(target, change).volumes().stream()
+        .filter(created -> !created.equals(change.base()))
         .findFirst()
-        .orElseThrow(() -> gone(target, change.name()));
+        .orElseThrow(() -> notFound(target, change.name()));
   }
 
-  private static Change.BeginCopy beginning(
-      CopyRequest request, CopyProposal proposal, SortedSet<String> tags) {
+  private static Change.BeginCopy beginCopyChange(
+      SnapshotCopyRequest request, CopyPreview proposal, SortedSet<String> tags) {
     var snapshot = proposal.snapshot();
     return new Change.BeginCopy(
         request.pool(),
@@ -450,21 +450,21 @@ public final class SnapshotCopier {
   }
 
   /// A clone of the base has the base's size, which may be too small.
-  private void makeLargeEnough(String copy, CopyProposal proposal) throws StorageFailure {
-    long now =
+  private void extendIfNeeded(String copy, CopyPreview proposal) throws StorageSystemException {
+    long currentBytes =
         proposal
-            .begun()
-            .or(() -> proposal.base().map(CopyPair::copy))
+            .resumable()
+            .or(() -> proposal.base().map(SnapshotCopyPair::copy))
             .map(Volume::sizeBytes)
             .orElse(Long.MAX_VALUE);
-    long wanted = proposal.snapshot().sizeBytes();
-    if (now < wanted) {
-      applier.complete(target, new Change.ExtendVolume(copy, wanted, Change.WithFileSystem.LEAVE));
+    long requiredBytes = proposal.snapshot().sizeBytes();
+    if (currentBytes < requiredBytes) {
+      applier.applyOrThrow(target, new Change.ExtendVolume(copy, requiredBytes, Change.FileSystemResize.LEAVE));
     }
   }
 
-  private void hold(Volume snapshot, String holder) throws StorageFailure {
-    var tag = OwnTags.hold(holder);
+  private void hold(Volume snapshot, String holder) throws StorageSystemException {
+    var tag = VolumeTags.hold(holder);
     if (!snapshot.tags().contains(tag)) {
       changeHold(
           snapshot,
@@ -474,11 +474,11 @@ public final class SnapshotCopier {
 
   /// Releases the holds on older snapshots. A newer one that was copied first stays held as the
   /// base.
-  private void releaseOlderHolds(CopyRequest request, Inventory here) throws StorageFailure {
+  private void releaseOlderHolds(SnapshotCopyRequest request, Inventory sourceInventory) throws StorageSystemException {
     var copied =
-        here.volume(request.snapshot()).orElseThrow(() -> gone(source, request.snapshot()));
-    var tag = OwnTags.hold(request.holder());
-    for (var other : here.volumes()) {
+        sourceInventory.volume(request.snapshot()).orElseThrow(() -> notFound(source, request.snapshot()));
+    var tag = VolumeTags.hold(request.holder());
+    for (var other : sourceInventory.volumes()) {
       if (other.tags().contains(tag)
           && originOf(other).equals(originOf(copied))
           && takenAt(other).isBefore(takenAt(copied))) {
@@ -490,11 +490,11 @@ public final class SnapshotCopier {
 
   /// A read-only or full pool may be unable to store a hold. That must not prevent the rescue of
   /// its data: without the hold, at worst the next copy is a full one.
-  private void changeHold(Volume snapshot, Change.SetTags change) throws StorageFailure {
+  private void changeHold(Volume snapshot, Change.SetTags change) throws StorageSystemException {
     try {
-      applier.complete(source, change);
-    } catch (Refused | StorageFailure.OutOfSpace refusal) {
-      if (source.outline().pool(snapshot.pool()).filter(pool -> !pool.health().isOk()).isEmpty()) {
+      applier.applyOrThrow(source, change);
+    } catch (Refused | StorageSystemException.OutOfSpace refusal) {
+      if (source.basicInventory().pool(snapshot.pool()).filter(pool -> !pool.health().isOk()).isEmpty()) {
         throw refusal;
       }
     }

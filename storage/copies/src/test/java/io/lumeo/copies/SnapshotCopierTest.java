@@ -5,19 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
 import io.lumeo.testing.SeededTest;
@@ -57,54 +57,54 @@ class SnapshotCopierTest {
             .thinPool("far", "pool", GIB, GIB);
     copier =
         new SnapshotCopier(
-            here, there, (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()));
+            here, there, (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()));
     home = here.thinVolume("thin", "home", 10 * GIB);
-    here.overwrite(home, new Extent(0, MIB));
+    here.overwrite(home, new VolumeRange(0, MIB));
   }
 
-  private Volume snapshot(String name) throws StorageFailure {
+  private Volume snapshot(String name) throws StorageSystemException {
     now = now.plus(Duration.ofHours(1));
     change(here, new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>()));
     return here.contents().volume("vg/" + name).orElseThrow();
   }
 
-  private static void change(MemorySystem system, Change change) throws StorageFailure {
+  private static void change(MemorySystem system, Change change) throws StorageSystemException {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  private CopyRequest request(Volume snapshot) {
+  private SnapshotCopyRequest request(Volume snapshot) {
     var pool = there.contents().pool("pool").orElseThrow().uuid();
-    return new CopyRequest(
+    return new SnapshotCopyRequest(
         snapshot.uuid(), pool, "home-" + snapshot.name(), new TreeSet<>(), "there");
   }
 
-  private Copied copy(Volume snapshot) throws StorageFailure {
+  private CopyResult copy(Volume snapshot) throws StorageSystemException {
     return copier.copy(request(snapshot), ProgressMonitor.none());
   }
 
   private List<String> held() {
     return here.contents().volumes().stream()
-        .filter(volume -> volume.tags().contains(OwnTags.hold("there")))
+        .filter(volume -> volume.tags().contains(VolumeTags.hold("there")))
         .map(Volume::name)
         .toList();
   }
 
   @Test
-  void onlyWhatDiffersFromTheLastOneIsCarried() throws StorageFailure {
+  void transfersOnlyTheDelta() throws StorageSystemException {
     var monday = snapshot("monday");
     var first = copy(monday);
     assertThat(first.base()).isEmpty();
-    assertThat(first.carriedBytes()).isEqualTo(MIB);
+    assertThat(first.transferredBytes()).isEqualTo(MIB);
     assertThat(here.holdsSame(monday.uuid(), there, first.volume())).isTrue();
     assertThat(held()).containsExactly("monday");
 
-    here.overwrite(home, new Extent(256 * KIB, 64 * KIB));
+    here.overwrite(home, new VolumeRange(256 * KIB, 64 * KIB));
     var tuesday = snapshot("tuesday");
-    assertThat(copier.propose(tuesday.uuid(), request(tuesday).pool()).delta().bytes())
+    assertThat(copier.preview(tuesday.uuid(), request(tuesday).pool()).delta().bytes())
         .isEqualTo(64 * KIB);
     var second = copy(tuesday);
     assertThat(second.base()).contains("monday");
-    assertThat(second.carriedBytes()).isEqualTo(64 * KIB);
+    assertThat(second.transferredBytes()).isEqualTo(64 * KIB);
     assertThat(here.holdsSame(tuesday.uuid(), there, second.volume())).isTrue();
     assertThat(here.holdsSame(monday.uuid(), there, first.volume())).isTrue();
     assertThat(held()).containsExactly("tuesday");
@@ -113,7 +113,7 @@ class SnapshotCopierTest {
 
   /// After a manual copy of an older snapshot, the next copy still uses the newest as its base.
   @Test
-  void anOlderOneThatIsCopiedLaterTakesNothingFromTheNewest() throws StorageFailure {
+  void copyingAnOlderSnapshotKeepsTheNewestAsBase() throws StorageSystemException {
     var monday = snapshot("monday");
     var tuesday = snapshot("tuesday");
     copy(tuesday);
@@ -122,9 +122,9 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void whatWasCutIsGoneOnWith() throws StorageFailure {
+  void resumesAnInterruptedCopy() throws StorageSystemException {
     copy(snapshot("monday"));
-    here.overwrite(home, new Extent(0, 8 * MIB));
+    here.overwrite(home, new VolumeRange(0, 8 * MIB));
     var tuesday = snapshot("tuesday");
     var stopped =
         new ProgressMonitor() {
@@ -152,7 +152,7 @@ class SnapshotCopierTest {
 
   /// The snapshot being copied and its base are deleted during the interruption.
   @Test
-  void whatCanNeverBecomeWholeIsRemoved() throws StorageFailure {
+  void removesUnresumableCopies() throws StorageSystemException {
     var tuesday = snapshot("tuesday");
     change(
         there,
@@ -163,8 +163,8 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void whatDoesNotFitIsNotBegun() throws StorageFailure {
-    here.overwrite(home, new Extent(0, 2 * GIB));
+  void rejectsACopyThatDoesNotFit() throws StorageSystemException {
+    here.overwrite(home, new VolumeRange(0, 2 * GIB));
     var large = snapshot("large");
     assertThatThrownBy(() -> copy(large))
         .isInstanceOf(OutOfSpace.class)
@@ -175,8 +175,8 @@ class SnapshotCopierTest {
 
   /// The copy fit when it started, but a full pool would stop all of its volumes.
   @Test
-  void whatOthersHaveFilledMeanwhileIsNotFilledToTheBrim() throws StorageFailure {
-    here.overwrite(home, new Extent(0, 8 * MIB));
+  void stopsBeforeAConcurrentlyFilledPoolIsFull() throws StorageSystemException {
+    here.overwrite(home, new VolumeRange(0, 8 * MIB));
     var large = snapshot("large");
     var stopped =
         new ProgressMonitor() {
@@ -199,7 +199,7 @@ class SnapshotCopierTest {
 
   /// Later writes would be missing from its copy and from every delta based on it.
   @Test
-  void aSnapshotThatCanBeWrittenToIsNotCopied() throws StorageFailure {
+  void aSnapshotThatCanBeWrittenToIsNotCopied() throws StorageSystemException {
     change(here, new Change.CreateSnapshot(home, "own", null, false, false, new TreeSet<>()));
     var own = here.contents().volume("vg/own").orElseThrow();
     assertThatThrownBy(() -> copy(own))
@@ -209,31 +209,31 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void whatWasMadeWritableIsNoBaseAnyMore() throws StorageFailure {
+  void aWritableSnapshotIsNotUsedAsBase() throws StorageSystemException {
     var monday = snapshot("monday");
     var first = copy(monday);
     there.setReadOnly(first.volume(), false);
-    there.overwrite(first.volume(), new Extent(512 * KIB, 64 * KIB));
+    there.overwrite(first.volume(), new VolumeRange(512 * KIB, 64 * KIB));
     var tuesday = snapshot("tuesday");
     var second = copy(tuesday);
     assertThat(second.base()).isEmpty();
     assertThat(here.holdsSame(tuesday.uuid(), there, second.volume())).isTrue();
 
     here.setReadOnly(tuesday.uuid(), false);
-    here.overwrite(tuesday.uuid(), new Extent(0, 64 * KIB));
+    here.overwrite(tuesday.uuid(), new VolumeRange(0, 64 * KIB));
     assertThat(copy(snapshot("wednesday")).base()).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
   void aModifiedBaseIsReportedAndNotUsed(boolean onTarget, boolean byDiscard)
-      throws StorageFailure {
+      throws StorageSystemException {
     copy(snapshot("sunday"));
     var monday = snapshot("monday");
     var base = copy(monday);
     var system = onTarget ? there : here;
     var modified = onTarget ? base.volume() : monday.uuid();
-    var range = new Extent(512 * KIB, 64 * KIB);
+    var range = new VolumeRange(512 * KIB, 64 * KIB);
     if (byDiscard) {
       system.discard(modified, range);
     } else {
@@ -247,13 +247,13 @@ class SnapshotCopierTest {
     assertThat(copied.warnings()).singleElement().asString().contains("home-monday", "modified");
     assertThat(here.holdsSame(tuesday.uuid(), there, copied.volume())).isTrue();
     assertThat(there.contents().volume(base.volume()).orElseThrow().tags())
-        .contains(OwnTags.DIVERGED);
+        .contains(VolumeTags.DIVERGED);
   }
 
   @Test
-  void aModifiedCopyIsNotReportedAsBeingThereAlready() throws StorageFailure {
+  void aModifiedCopyIsNotReportedAsUnchanged() throws StorageSystemException {
     var monday = snapshot("monday");
-    there.overwrite(copy(monday).volume(), new Extent(5 * MIB, 64 * KIB));
+    there.overwrite(copy(monday).volume(), new VolumeRange(5 * MIB, 64 * KIB));
 
     var again = copier.copy(JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
 
@@ -262,7 +262,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void anIncompleteCopyThatWasExtendedStartsOver() throws StorageFailure {
+  void anIncompleteCopyThatWasExtendedStartsOver() throws StorageSystemException {
     var monday = snapshot("monday");
     change(
         there,
@@ -282,28 +282,28 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aTargetThatCannotCompareItsMappingsIsReadInFull() throws StorageFailure {
+  void aTargetThatCannotCompareItsMappingsIsReadInFull() throws StorageSystemException {
     home = here.thinVolume("thin", "small", 2 * MIB);
     copy(snapshot("monday"));
     var refusing =
-        new ForwardingSystem(there) {
+        new ForwardingStorageSystem(there) {
           @Override
-          public Delta delta(String snapshot, String base) throws StorageFailure {
+          public SnapshotDelta delta(String snapshot, String base) throws StorageSystemException {
             throw new Refused("the metadata is nearly full");
           }
         };
     copier = new SnapshotCopier(here, refusing, SnapshotCopierTest::apply);
-    here.overwrite(home, new Extent(0, MIB));
+    here.overwrite(home, new VolumeRange(0, MIB));
 
     var tuesday = copy(snapshot("tuesday"));
     assertThat(tuesday.base()).contains("monday");
 
-    there.overwrite(tuesday.volume(), new Extent(MIB, 64 * KIB));
+    there.overwrite(tuesday.volume(), new VolumeRange(MIB, 64 * KIB));
     assertThat(copy(snapshot("wednesday")).base()).contains("monday");
   }
 
   @Test
-  void aWriteDuringTheTransferFailsTheCopy() throws StorageFailure {
+  void aWriteDuringTheTransferFailsTheCopy() throws StorageSystemException {
     var monday = snapshot("monday");
     copier =
         new SnapshotCopier(
@@ -311,7 +311,7 @@ class SnapshotCopierTest {
             there,
             (on, change) -> {
               if (change instanceof Change.SealCopy(var copy)) {
-                there.overwrite(copy, new Extent(5 * MIB, 64 * KIB));
+                there.overwrite(copy, new VolumeRange(5 * MIB, 64 * KIB));
               }
               return apply(on, change);
             });
@@ -322,10 +322,10 @@ class SnapshotCopierTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageFailure {
+  void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageSystemException {
     var monday = snapshot("monday");
     var left = incompleteCopy(monday, 10 * GIB);
-    there.overwrite(left, new Extent(5 * MIB, 64 * KIB));
+    there.overwrite(left, new VolumeRange(5 * MIB, 64 * KIB));
     if (sealed) {
       change(there, new Change.SealCopy(left));
     }
@@ -338,9 +338,9 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aCopyOfAPolicyStartsOverUnderTheNameInItsTags() throws StorageFailure {
+  void aCopyOfAPolicyStartsOverUnderTheNameInItsTags() throws StorageSystemException {
     var monday = snapshot("monday");
-    there.overwrite(incompleteCopy(monday, 10 * GIB), new Extent(5 * MIB, 64 * KIB));
+    there.overwrite(incompleteCopy(monday, 10 * GIB), new VolumeRange(5 * MIB, 64 * KIB));
     var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
 
     var copied = copier.copy(JsonRecordMapper.with(request(monday), "tags", tags), ProgressMonitor.none());
@@ -349,11 +349,11 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aCopyWhoseSizeWasRoundedUpStillMatchesOnTheWayBack() throws StorageFailure {
+  void aCopyWhoseSizeWasRoundedUpStillMatchesOnTheWayBack() throws StorageSystemException {
     var monday = snapshot("monday");
     incompleteCopy(monday, 10 * GIB + 2 * MIB);
     var back =
-        new CopyRequest(copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
+        new SnapshotCopyRequest(copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
 
     var copied =
         new SnapshotCopier(there, here, SnapshotCopierTest::apply).copy(back, ProgressMonitor.none());
@@ -362,7 +362,7 @@ class SnapshotCopierTest {
     assertThat(copied.volume()).isEqualTo(monday.uuid());
   }
 
-  private String incompleteCopy(Volume snapshot, long sizeBytes) throws StorageFailure {
+  private String incompleteCopy(Volume snapshot, long sizeBytes) throws StorageSystemException {
     var begin =
         new Change.BeginCopy(
             request(snapshot).pool(),
@@ -377,70 +377,70 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void theFingerprintOfACopyNoticesAWriteInPlace() throws StorageFailure {
+  void theFingerprintOfACopyNoticesAWriteInPlace() throws StorageSystemException {
     home = here.thinVolume("thin", "full", MIB);
-    here.overwrite(home, new Extent(0, MIB));
+    here.overwrite(home, new VolumeRange(0, MIB));
     var monday = snapshot("monday");
     var first = copy(monday).volume();
-    assertThat(OwnTags.fingerprintIn(there.contents().volume(first).orElseThrow().tags()))
+    assertThat(VolumeTags.fingerprintIn(there.contents().volume(first).orElseThrow().tags()))
         .isPresent();
     assertThat(copy(monday).unchanged()).isTrue();
 
-    there.overwrite(first, new Extent(0, 64 * KIB));
+    there.overwrite(first, new VolumeRange(0, 64 * KIB));
 
     assertThat(copy(snapshot("tuesday")).base()).isEmpty();
   }
 
   @Test
-  void aFullComparisonFindsDiskDamageAndTheNextCopyAvoidsIt() throws StorageFailure {
+  void aFullComparisonFindsDiskDamageAndTheNextCopyAvoidsIt() throws StorageSystemException {
     copy(snapshot("sunday"));
     var monday = snapshot("monday");
     there.corrupt(copy(monday).volume(), 0);
 
     var results =
-        new CopyComparer(here, there, SnapshotCopierTest::apply)
+        new SnapshotCopyComparer(here, there, SnapshotCopierTest::apply)
             .compare(home, request(monday).pool(), ProgressMonitor.none());
 
-    assertThat(results).extracting(CopyComparer.Result::equal).containsExactly(true, false);
+    assertThat(results).extracting(SnapshotCopyComparer.Result::equal).containsExactly(true, false);
     assertThat(copy(snapshot("tuesday")).base()).contains("sunday");
   }
 
-  private static Outcome apply(StorageSystem system, Change change) throws StorageFailure {
+  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// The requested name is taken.
   @Test
-  void whatIsRefusedIsNotHeld() throws StorageFailure {
+  void aRejectedCopyLeavesNoHold() throws StorageSystemException {
     var monday = snapshot("monday");
     copy(monday);
     var tuesday = snapshot("tuesday");
     var taken =
-        new CopyRequest(
+        new SnapshotCopyRequest(
             tuesday.uuid(), request(tuesday).pool(), "home-monday", new TreeSet<>(), "there");
     assertThatThrownBy(() -> copier.copy(taken, ProgressMonitor.none())).isInstanceOf(Refused.class);
     assertThat(held()).containsExactly("monday");
   }
 
   @Test
-  void whatIsNoSnapshotIsNotCopied() {
+  void copiesOnlySnapshots() {
     var pool = there.contents().pool("pool").orElseThrow().uuid();
-    assertThatThrownBy(() -> copier.propose(home, pool))
+    assertThatThrownBy(() -> copier.preview(home, pool))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("take a snapshot first");
-    assertThatThrownBy(() -> copier.propose("gone", pool)).isInstanceOf(NotFound.class);
+    assertThatThrownBy(() -> copier.preview("gone", pool)).isInstanceOf(NotFound.class);
   }
 
   /// A copy that is marked complete is correct, whichever side fails.
   @SeededTest(seeds = 3, nightly = 10)
-  void aCopyIsWholeWhateverGoesWrong(Random random) throws StorageFailure {
+  void completedCopiesAreCorrectUnderFaults(Random random) throws StorageSystemException {
     for (int day = 0; day < 6; day++) {
       here.overwrite(
-          home, new Extent(random.nextInt(12) * 64 * KIB, (1 + random.nextInt(3)) * 64 * KIB));
+          home, new VolumeRange(random.nextInt(12) * 64 * KIB, (1 + random.nextInt(3)) * 64 * KIB));
       copyOnABadDay(snapshot("day" + day), random);
       for (var copy : there.contents().volumes()) {
-        var of = OwnTags.copiedIn(copy.tags()).orElseThrow();
-        assertThat(OwnTags.isArriving(copy.tags()) || here.holdsSame(of, there, copy.uuid()))
+        var of = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
+        assertThat(VolumeTags.isIncompleteCopy(copy.tags()) || here.holdsSame(of, there, copy.uuid()))
             .as("day %d, %s", day, copy.name())
             .isTrue();
       }
@@ -463,7 +463,7 @@ class SnapshotCopierTest {
       try {
         copy(snapshot);
         isThere = true;
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         isThere = random.nextInt(4) == 0; // or the copy is not retried
       }
     }

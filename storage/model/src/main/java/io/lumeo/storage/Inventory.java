@@ -1,8 +1,8 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -39,12 +39,12 @@ public record Inventory(
   }
 
   /// The warning of an inventory that [is stale][#isStale].
-  public static final String STALE = "the system could not confirm its current state, so this data may be old";
+  public static final String STALE_WARNING = "the system could not confirm its current state, so this data may be old";
 
   /// A physical device under a pool.
   ///
   /// @param pool the uuid of the pool it belongs to, or empty when it is free
-  public record Device(String uuid, String path, String pool, Usage usage, boolean missing) {}
+  public record Device(String uuid, String path, String pool, SpaceUsage usage, boolean missing) {}
 
   /// A copy updated with the usage and health values that a later poll provides.
   public Inventory withUsage(List<UsageSample> usage) {
@@ -96,7 +96,7 @@ public record Inventory(
   }
 
   /// The volumes and snapshots whose data is stored in a pool, even if they belong to another.
-  public List<Volume> drawingFrom(Pool pool) {
+  public List<Volume> volumesStoredIn(Pool pool) {
     return volumes.stream().filter(volume -> volume.dataPool().equals(pool.uuid())).toList();
   }
 
@@ -123,9 +123,9 @@ public record Inventory(
     return false;
   }
 
-  /// The pool and stored name of a volume: `vg0/home`. See also [NameResolver#address].
+  /// The pool and stored name of a volume: `vg0/home`. See also [VolumeNameResolver#address].
   public String nameOf(Volume volume) {
-    return pool(volume.pool()).map(pool -> outermost(pool).name() + "/").orElse("")
+    return pool(volume.pool()).map(pool -> rootPool(pool).name() + "/").orElse("")
         + volume.storedName();
   }
 
@@ -139,12 +139,12 @@ public record Inventory(
     boolean isUnique =
         volume.name().equals(volume.storedName())
             && volumes.stream().filter(other -> other.name().equals(volume.name())).count() <= 1;
-    return isUnique ? nameOf(volume) : new NameResolver(this).pathWithPool(volume);
+    return isUnique ? nameOf(volume) : new VolumeNameResolver(this).pathWithPool(volume);
   }
 
   /// The display name of a pool: `vg0/thin`, or `images`.
   public String nameOf(Pool pool) {
-    var outer = outermost(pool);
+    var outer = rootPool(pool);
     return outer.uuid().equals(pool.uuid()) ? pool.name() : outer.name() + "/" + pool.name();
   }
 
@@ -154,8 +154,8 @@ public record Inventory(
   }
 
   /// The snapshot naming rules of the pool with this UUID.
-  public SnapshotNames snapshotNames(String pool) {
-    return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);
+  public SnapshotNamingRules snapshotNames(String pool) {
+    return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNamingRules.DEFAULT);
   }
 
   /// The name for a snapshot of a volume that is taken at `now`: `home-20260301T120000Z`.
@@ -164,40 +164,40 @@ public record Inventory(
   }
 
   /// The name for the safety snapshot that is taken before a rollback.
-  public String safetyName(Volume volume, Instant now) {
+  public String safetySnapshotName(Volume volume, Instant now) {
     return nameWithTime(volume, volume.name() + "-before-restore", now);
   }
 
   private String nameWithTime(Volume volume, String stem, Instant now) {
     var time =
         DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-    return snapshotNames(volume.pool()).safe(stem + "-" + time.format(now));
+    return snapshotNames(volume.pool()).sanitize(stem + "-" + time.format(now));
   }
 
   /// The pool whose free space a pool grows into: its volume group, or itself.
-  public Pool outermost(Pool pool) {
+  public Pool rootPool(Pool pool) {
     return pool.parent() == null ? pool : pool(pool.parent()).orElse(pool);
   }
 
   /// The pools that are not part of another pool.
-  public List<Pool> outermostPools() {
-    return pools.stream().filter(pool -> pool.parent() == null && !pool.repeatsAnother()).toList();
+  public List<Pool> rootPools() {
+    return pools.stream().filter(pool -> pool.parent() == null && !pool.sharesAllSpace()).toList();
   }
 
   /// The usable space of all pools, counting shared space once.
-  public Usage space() {
+  public SpaceUsage totalSpace() {
     long used = 0;
     long ownFree = 0;
     long sharedFree = 0;
-    for (var pool : outermostPools()) {
+    for (var pool : rootPools()) {
       used += pool.usableSpace().usedBytes();
-      if (pool.traits().sharing() == PoolTraits.Sharing.FREE_SPACE) {
+      if (pool.traits().sharing() == PoolTraits.SpaceSharing.FREE_SPACE) {
         sharedFree = Math.max(sharedFree, pool.usableSpace().freeBytes());
       } else {
         ownFree += pool.usableSpace().freeBytes();
       }
     }
-    return new Usage(used + ownFree + sharedFree, used);
+    return new SpaceUsage(used + ownFree + sharedFree, used);
   }
 
   /// The snapshots whose recorded origin is this volume.

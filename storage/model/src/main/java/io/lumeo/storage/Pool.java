@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param unitBytes the allocation unit: an extent, a chunk or a data block
 /// @param sequence increases with every metadata change; a plan is valid only for the sequence at
 ///     which it was created
-/// @param selfExtension the system's own auto-extend rule, or null
+/// @param autoExtend the system's own auto-extend rule, or null
 /// @param layout the layout of its data in its volume group
 /// @param options how a thin pool treats discards and writes; null for a volume group
 /// @param usable the space in bytes of client data if `data` includes replicas and reserves;
@@ -25,17 +25,17 @@ public record Pool(
     String name,
     PoolTraits traits,
     @Nullable String parent,
-    Usage data,
-    @Nullable Usage metadata,
+    SpaceUsage data,
+    @Nullable SpaceUsage metadata,
     long unitBytes,
     long sequence,
-    @Nullable SelfExtension selfExtension,
+    @Nullable AutoExtendRule autoExtend,
     SortedSet<String> tags,
-    Health health,
-    Set<Capability> capabilities,
-    Layout layout,
+    HealthStatus health,
+    Set<StorageCapability> capabilities,
+    RaidLayout layout,
     @Nullable Options options,
-    @Nullable Usage usable) {
+    @Nullable SpaceUsage usable) {
 
   /// A linear pool without options.
   public Pool(
@@ -43,14 +43,14 @@ public record Pool(
       String name,
       PoolTraits traits,
       @Nullable String parent,
-      Usage data,
-      @Nullable Usage metadata,
+      SpaceUsage data,
+      @Nullable SpaceUsage metadata,
       long unitBytes,
       long sequence,
-      @Nullable SelfExtension selfExtension,
+      @Nullable AutoExtendRule autoExtend,
       SortedSet<String> tags,
-      Health health,
-      Set<Capability> capabilities) {
+      HealthStatus health,
+      Set<StorageCapability> capabilities) {
     this(
         uuid,
         name,
@@ -60,11 +60,11 @@ public record Pool(
         metadata,
         unitBytes,
         sequence,
-        selfExtension,
+        autoExtend,
         tags,
         health,
         capabilities,
-        Layout.PLAIN,
+        RaidLayout.LINEAR,
         null,
         null);
   }
@@ -73,10 +73,10 @@ public record Pool(
   ///
   /// @param thresholdPercent the usage that triggers an extension, 50 to 99
   /// @param stepPercent the increment, relative to the pool's size
-  /// @param watched whether the system monitors the pool; otherwise the rule has no effect
+  /// @param monitored whether the system monitors the pool; otherwise the rule has no effect
   /// @param maximumBytes the size limit, or null
-  public record SelfExtension(
-      int thresholdPercent, int stepPercent, boolean watched, @Nullable Long maximumBytes) {}
+  public record AutoExtendRule(
+      int thresholdPercent, int stepPercent, boolean monitored, @Nullable Long maximumBytes) {}
 
   /// The settings of a thin pool; null where its system lacks one. See
   /// [io.lumeo.storage.plan.Change.SetPoolOptions] for their meaning.
@@ -102,7 +102,7 @@ public record Pool(
   }
 
   /// The space in bytes of client data.
-  public Usage usableSpace() {
+  public SpaceUsage usableSpace() {
     return usable == null ? data : usable;
   }
 
@@ -112,11 +112,11 @@ public record Pool(
   }
 
   /// Whether it only reports another pool's usage. Alerts and extensions then apply to that pool.
-  public boolean repeatsAnother() {
-    return traits.sharing() == PoolTraits.Sharing.ALL_SPACE;
+  public boolean sharesAllSpace() {
+    return traits.sharing() == PoolTraits.SpaceSharing.ALL_SPACE;
   }
 
-  public boolean can(Capability capability) {
+  public boolean supports(StorageCapability capability) {
     return capabilities.contains(capability);
   }
 }

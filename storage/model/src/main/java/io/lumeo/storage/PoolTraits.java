@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The fixed properties of a pool, declared by its driver. Code above the drivers depends only on
-/// these and on [capabilities][Capability], so a new kind of pool needs no change there.
+/// these and on [capabilities][StorageCapability], so a new kind of pool needs no change there.
 ///
 /// @param term the system's term for such a pool, for display only: `volume group`
 /// @param thin whether space is allocated on write, so that the pool can be over-provisioned and
@@ -28,13 +28,13 @@ public record PoolTraits(
     @Nullable Long metadataLimitBytes,
     boolean hiddenMetadataReserve,
     @Nullable SnapshotLimits snapshotLimits,
-    SnapshotNames snapshotNames,
+    SnapshotNamingRules snapshotNames,
     PoolRemedies remedies,
     List<VolumeOption> volumeOptions,
     @Nullable String dataPool,
-    Sharing sharing) {
+    SpaceSharing sharing) {
   /// The space that pools share, which a system-wide total must count only once.
-  public enum Sharing {
+  public enum SpaceSharing {
     /// The pool shares no space.
     NOTHING,
     /// The pool shares its free space with the other pools of this kind.
@@ -51,7 +51,7 @@ public record PoolTraits(
       @Nullable Long metadataLimitBytes,
       boolean hiddenMetadataReserve,
       @Nullable SnapshotLimits snapshotLimits,
-      SnapshotNames snapshotNames,
+      SnapshotNamingRules snapshotNames,
       PoolRemedies remedies) {
     this(
         term,
@@ -64,7 +64,7 @@ public record PoolTraits(
         remedies,
         List.of(),
         null,
-        Sharing.NOTHING);
+        SpaceSharing.NOTHING);
   }
 
   /// The usage limits for snapshots. The system rejects snapshots while data or metadata usage
@@ -81,9 +81,9 @@ public record PoolTraits(
 
   /// Like [#replicasOf], for a new volume with these options. An invalid value counts as the
   /// default; the driver rejects it later.
-  public int replicasOfNew(Map<String, String> options) {
+  public int replicasFor(Map<String, String> options) {
     return replicasOption()
-        .map(it -> it.choices().contains(it.in(options)) ? it.in(options) : it.defaultValue())
+        .map(it -> it.choices().contains(it.valueIn(options)) ? it.valueIn(options) : it.defaultValue())
         .map(Integer::parseInt)
         .orElse(1);
   }

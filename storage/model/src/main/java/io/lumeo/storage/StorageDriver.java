@@ -22,13 +22,13 @@ public interface StorageDriver {
   /// Whether this host is set up for a system of this kind. Such a system needs no Lumeo
   /// configuration: it is named after its [#kind] and has no options. Must be as cheap as reading a
   /// file.
-  default boolean isOnThisHost() {
+  default boolean isConfiguredLocally() {
     return false;
   }
 
-  /// Whether these options certainly refer to the [locally configured system][#isOnThisHost], which
+  /// Whether these options certainly refer to the [locally configured system][#isConfiguredLocally], which
   /// is then not listed separately. Must be as cheap as reading a file.
-  default boolean isThatOfThisHost(Map<String, String> options) {
+  default boolean matchesLocalSystem(Map<String, String> options) {
     return true;
   }
 
@@ -43,21 +43,21 @@ public interface StorageDriver {
   /// @param name its name in the configuration
   /// @param options the configured values of its [#options]
   /// @param state the directory of journals and locks
-  /// @throws StorageFailure if the options are invalid
+  /// @throws StorageSystemException if the options are invalid
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageFailure;
+      throws StorageSystemException;
 
   /// Creates the system with an inspector, which a driver needs if it cannot read file systems
   /// itself.
   ///
-  /// @throws StorageFailure if the options are invalid
+  /// @throws StorageSystemException if the options are invalid
   default StorageSystem open(
       String name,
       Map<String, String> options,
       Path state,
       InstantSource clock,
-      VolumeInspector host)
-      throws StorageFailure {
+      VolumeInspector inspector)
+      throws StorageSystemException {
     return open(name, options, state, clock);
   }
 }

@@ -3,15 +3,15 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.Closeable;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The pools and volumes behind one driver: a Lumeo pool, a host's LVM, a LumeoFS or Ceph cluster,
-/// or any system that a [StorageDriver] opens. Callers check [capabilities][Capability], never the
+/// or any system that a [StorageDriver] opens. Callers check [capabilities][StorageCapability], never the
 /// kind of system.
 ///
 /// Implementations are thread-safe; changes to one pool are serialized.
@@ -39,8 +39,8 @@ public interface StorageSystem {
   /// Reads a consistent inventory of all pools, volumes and devices. As expensive as the system's
   /// own report.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  Inventory inventory() throws StorageFailure;
+  /// @throws StorageSystemException if the system cannot be queried
+  Inventory inventory() throws StorageSystemException;
 
   /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
   default boolean isInventoryCheap() {
@@ -50,17 +50,17 @@ public interface StorageSystem {
   /// Like [#inventory], but without probing the volumes' content. Sufficient to resolve names, and
   /// cheaper on some systems.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  default Inventory outline() throws StorageFailure {
+  /// @throws StorageSystemException if the system cannot be queried
+  default Inventory basicInventory() throws StorageSystemException {
     return inventory();
   }
 
   /// Runs the driver's own health checks. Read-only, but more expensive than [#inventory].
   ///
   /// @param advisors creates the advisor for the checked inventory
-  /// @throws StorageFailure if the system cannot be queried
-  default CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
-    return new CheckResult(inventory(), List.of());
+  /// @throws StorageSystemException if the system cannot be queried
+  default HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+    return new HealthCheckResult(inventory(), List.of());
   }
 
   /// Keeps the system's connection or files open until the result is closed, so that the calls in
@@ -73,8 +73,8 @@ public interface StorageSystem {
 
   /// The driver-specific properties of a pool or volume, as JSON fields for display.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  default Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+  /// @throws StorageSystemException if the system cannot be queried
+  default Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     return Map.of();
   }
 
@@ -82,25 +82,25 @@ public interface StorageSystem {
   /// every client overrides this.
   ///
   /// @param volume the volume's UUID
-  /// @throws StorageFailure if the system cannot be queried
-  default boolean isInUse(String volume) throws StorageFailure {
-    var now = outline();
+  /// @throws StorageSystemException if the system cannot be queried
+  default boolean isInUse(String volume) throws StorageSystemException {
+    var now = basicInventory();
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
 
   /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
   /// poll every few seconds.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  List<UsageSample> usage() throws StorageFailure;
+  /// @throws StorageSystemException if the system cannot be queried
+  List<UsageSample> usage() throws StorageSystemException;
 
   /// Measures the space that each snapshot of a pool holds exclusively. Read-only; scans all of the
   /// pool's mappings, which takes seconds to a few minutes.
   ///
   /// @param pool the pool's UUID
   /// @return an empty list if the system cannot measure it
-  /// @throws StorageFailure if the mappings cannot be read
-  default List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  /// @throws StorageSystemException if the mappings cannot be read
+  default List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return List.of();
   }
 
@@ -110,18 +110,18 @@ public interface StorageSystem {
   ///
   /// @param volumes their UUIDs
   /// @return bytes by UUID, omitting volumes that no longer exist or cannot be measured
-  /// @throws StorageFailure.Cancelled if `progress` is cancelled
+  /// @throws StorageSystemException.Cancelled if `progress` is cancelled
   default Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return Map.of();
   }
 
   /// Breaks down the space usage of a volume or snapshot. Read-only.
   ///
   /// @param volume its UUID
-  /// @throws StorageFailure.Unsupported unless it has [Capability#EXPLAIN]
-  default SpaceExplanation explain(String volume) throws StorageFailure {
-    throw new StorageFailure.Unsupported(
+  /// @throws StorageSystemException.Unsupported unless it has [StorageCapability#EXPLAIN]
+  default SpaceUsageExplanation explain(String volume) throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
         "%s cannot explain a volume's space usage".formatted(name()),
         RemedyAction.SHOW_VOLUME
             .of()
@@ -139,25 +139,25 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @param base the other snapshot's UUID, or null to compare with an empty volume
-  /// @throws StorageFailure.Unsupported if the system cannot compute it, as for a classic snapshot
-  default Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    throw new StorageFailure.Unsupported(
+  /// @throws StorageSystemException.Unsupported if the system cannot compute it, as for a classic snapshot
+  default SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
         "%s cannot list the changes between snapshots".formatted(name()));
   }
 
   /// One page of [#delta]: its first `limit` extents that end after byte `begin`.
   ///
-  /// @throws StorageFailure.Unsupported if the system cannot compute the delta
-  default Delta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageFailure {
+  /// @throws StorageSystemException.Unsupported if the system cannot compute the delta
+  default SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
     var all = delta(snapshot, base);
     var page =
         Stream.concat(all.written().stream(), all.emptied().stream())
             .filter(extent -> extent.end() > begin)
-            .sorted(Comparator.comparingLong(Extent::offset))
+            .sorted(Comparator.comparingLong(VolumeRange::offset))
             .limit(limit)
             .collect(Collectors.toSet());
-    return new Delta(
+    return new SnapshotDelta(
         all.written().stream().filter(page::contains).toList(),
         all.emptied().stream().filter(page::contains).toList());
   }
@@ -169,16 +169,16 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @return disjoint ranges in ascending order
-  /// @throws StorageFailure if the system cannot be queried
-  default List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  /// @throws StorageSystemException if the system cannot be queried
+  default List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     return List.of();
   }
 
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid
-  /// @throws StorageFailure if the system cannot be queried
-  default int sectorBytes(String pool) throws StorageFailure {
+  /// @throws StorageSystemException if the system cannot be queried
+  default int sectorBytes(String pool) throws StorageSystemException {
     return UnitFormat.SECTOR_BYTES;
   }
 
@@ -186,36 +186,36 @@ public interface StorageSystem {
   /// the result is closed.
   ///
   /// @param volume its UUID
-  /// @param parts ascending, disjoint and aligned to 512 bytes
+  /// @param extents ascending, disjoint and aligned to 512 bytes
   /// @param writable allowed only for a volume created by [Change.BeginCopy]
-  /// @throws StorageFailure.Unsupported if the system gives no access to volume data
-  /// @throws StorageFailure.Refused if write access is requested for any other volume
-  default VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
-    throw new StorageFailure.Unsupported(
+  /// @throws StorageSystemException.Unsupported if the system gives no access to volume data
+  /// @throws StorageSystemException.Refused if write access is requested for any other volume
+  default VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
+      throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
         "%s does not support direct access to volume data".formatted(name()));
   }
 
   /// Plans a change without applying it.
   ///
-  /// @throws StorageFailure.Refused if a safety check rejects it
-  /// @throws StorageFailure.NotFound if an object that it names does not exist
-  Plan plan(Change change) throws StorageFailure;
+  /// @throws StorageSystemException.Refused if a safety check rejects it
+  /// @throws StorageSystemException.NotFound if an object that it names does not exist
+  Plan plan(Change change) throws StorageSystemException;
 
   /// Like [#plan], but may use the state cached by a query or change that has just completed.
   /// [#apply] always rereads the state.
   ///
-  /// @throws StorageFailure if the change is rejected or names a missing object
-  default Plan planFromLastLook(Change change) throws StorageFailure {
+  /// @throws StorageSystemException if the change is rejected or names a missing object
+  default Plan planFromCachedState(Change change) throws StorageSystemException {
     return plan(change);
   }
 
   /// Plans a change against the last [#inventory], however old. It never contacts the system or
   /// blocks. The result is only advice: plan again before applying it.
   ///
-  /// @throws StorageFailure.Unsupported if no inventory is cached
-  default Plan preview(Change change) throws StorageFailure {
-    throw new StorageFailure.Unsupported(
+  /// @throws StorageSystemException.Unsupported if no inventory is cached
+  default Plan preview(Change change) throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
         "cannot preview the change: no inventory of %s is available".formatted(name()));
   }
 
@@ -226,39 +226,39 @@ public interface StorageSystem {
 
   /// Applies a plan, journaling each step for crash recovery.
   ///
-  /// @throws StorageFailure.Moved if the pool has changed since the plan was created
-  /// @throws StorageFailure.Busy if the volume must be idle but is in use
-  Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure;
+  /// @throws StorageSystemException.StalePlan if the pool has changed since the plan was created
+  /// @throws StorageSystemException.Busy if the volume must be idle but is in use
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException;
 
   /// Lists the plans that this or an earlier process started but did not finish, oldest first.
   ///
-  /// @throws StorageFailure if the journal or the system cannot be read
-  List<UnfinishedPlan> unfinished() throws StorageFailure;
+  /// @throws StorageSystemException if the journal or the system cannot be read
+  List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException;
 
   /// Lists the unfinished plans, using a fresh inventory to avoid another query if there are none.
   ///
-  /// @throws StorageFailure if the journal or the system cannot be read
-  default List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
-    return unfinished();
+  /// @throws StorageSystemException if the journal or the system cannot be read
+  default List<UnfinishedPlan> unfinishedPlans(Inventory inventory) throws StorageSystemException {
+    return unfinishedPlans();
   }
 
   /// Resumes an interrupted plan, or rolls it back if it can no longer be finished.
   ///
-  /// @throws StorageFailure if it can be neither finished nor rolled back
-  Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure;
+  /// @throws StorageSystemException if it can be neither finished nor rolled back
+  PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException;
 
   /// Rolls back the completed steps of an interrupted plan.
   ///
-  /// @throws StorageFailure.Refused if a step is irreversible; nothing is rolled back
-  /// @throws StorageFailure.Unsupported if the system can only finish plans
-  default Outcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
-    throw new StorageFailure.Unsupported(
+  /// @throws StorageSystemException.Refused if a step is irreversible; nothing is rolled back
+  /// @throws StorageSystemException.Unsupported if the system can only finish plans
+  default PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
         "%s cannot roll back plans; finish plan %s instead".formatted(name(), plan.plan().id()));
   }
 
   /// Inspects a snapshot through a private, temporary clone or read-only view.
   ///
-  /// @throws StorageFailure if the inspection cannot be run; failed checks are reported in the
+  /// @throws StorageSystemException if the inspection cannot be run; failed checks are reported in the
   ///     result
-  Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure;
+  InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException;
 }

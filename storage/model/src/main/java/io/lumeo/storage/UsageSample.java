@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The current usage of a pool or volume.
@@ -10,4 +10,4 @@ import org.jspecify.annotations.Nullable;
 ///     null if not reported
 /// @param metadata a pool's metadata usage; null if there is no metadata
 public record UsageSample(
-    String uuid, @Nullable Usage data, @Nullable Usage metadata, Health health) {}
+    String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {}

@@ -1,9 +1,9 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.FlatNamespace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.time.Instant;
 import java.util.Map;
@@ -33,17 +33,17 @@ public record Volume(
     Kind kind,
     long sizeBytes,
     @Nullable String path,
-    @Nullable Usage data,
+    @Nullable SpaceUsage data,
     @Nullable String origin,
     @Nullable Instant createdAt,
     SortedSet<String> tags,
     boolean active,
     boolean open,
     boolean readOnly,
-    @Nullable FileSystem fileSystem,
-    Health health,
-    Set<Capability> capabilities,
-    Layout layout,
+    @Nullable FileSystemInfo fileSystem,
+    HealthStatus health,
+    Set<StorageCapability> capabilities,
+    RaidLayout layout,
     Attributes attributes) {
 
   /// The optional attributes of a volume; each is null if absent.
@@ -56,7 +56,7 @@ public record Volume(
   /// @param dataPool the UUID of the pool that stores its data, if that is not its own pool
   /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
   ///     clock; meaningless for copies
-  /// @param alias the name that it is stored under, if that differs; see [FlatNamespace]
+  /// @param alias the name that it is stored under, if that differs; see [SnapshotAliasMapper]
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
@@ -101,17 +101,17 @@ public record Volume(
       Kind kind,
       long sizeBytes,
       @Nullable String path,
-      @Nullable Usage data,
+      @Nullable SpaceUsage data,
       @Nullable String origin,
       @Nullable Instant createdAt,
       SortedSet<String> tags,
       boolean active,
       boolean open,
       boolean readOnly,
-      @Nullable FileSystem fileSystem,
-      Health health,
-      Set<Capability> capabilities,
-      Layout layout) {
+      @Nullable FileSystemInfo fileSystem,
+      HealthStatus health,
+      Set<StorageCapability> capabilities,
+      RaidLayout layout) {
     this(
         uuid,
         name,
@@ -141,16 +141,16 @@ public record Volume(
       Kind kind,
       long sizeBytes,
       @Nullable String path,
-      @Nullable Usage data,
+      @Nullable SpaceUsage data,
       @Nullable String origin,
       @Nullable Instant createdAt,
       SortedSet<String> tags,
       boolean active,
       boolean open,
       boolean readOnly,
-      @Nullable FileSystem fileSystem,
-      Health health,
-      Set<Capability> capabilities) {
+      @Nullable FileSystemInfo fileSystem,
+      HealthStatus health,
+      Set<StorageCapability> capabilities) {
     this(
         uuid,
         name,
@@ -168,7 +168,7 @@ public record Volume(
         fileSystem,
         health,
         capabilities,
-        Layout.PLAIN);
+        RaidLayout.LINEAR);
   }
 
   public enum Kind {
@@ -191,9 +191,9 @@ public record Volume(
     return Objects.requireNonNullElse(attributes.alias(), name);
   }
 
-  /// Applies [FlatNamespace] to a volume that a driver has built with its stored name.
+  /// Applies [SnapshotAliasMapper] to a volume that a driver has built with its stored name.
   public Volume resolveAlias() {
-    var resolved = FlatNamespace.nameOf(name, tags);
+    var resolved = SnapshotAliasMapper.nameOf(name, tags);
     return resolved.equals(name)
         ? this
         : JsonRecordMapper.with(
@@ -204,9 +204,9 @@ public record Volume(
     return new VolumeRef(uuid, storedName(), isSnapshot(), origin, tags);
   }
 
-  /// See [io.lumeo.storage.plan.IncompleteCopies].
+  /// See [io.lumeo.storage.plan.IncompleteCopyValidator].
   public boolean isIncompleteCopy() {
-    return OwnTags.isArriving(tags);
+    return VolumeTags.isIncompleteCopy(tags);
   }
 
   /// The UUID of the pool that stores its data; usually [#pool].
@@ -222,13 +222,13 @@ public record Volume(
   /// A copy with new usage and health.
   ///
   /// @param newData null keeps the current usage
-  public Volume withUsage(@Nullable Usage newData, Health newHealth) {
+  public Volume withUsage(@Nullable SpaceUsage newData, HealthStatus newHealth) {
     return newData == null
         ? JsonRecordMapper.with(this, "health", newHealth)
         : JsonRecordMapper.with(this, Map.of("data", newData, "health", newHealth));
   }
 
-  public boolean can(Capability capability) {
+  public boolean supports(StorageCapability capability) {
     return capabilities.contains(capability);
   }
 }

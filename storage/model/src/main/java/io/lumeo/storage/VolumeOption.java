@@ -24,15 +24,15 @@ public record VolumeOption(
   }
 
   /// The option's value in `given`, or its default.
-  public String in(Map<String, String> given) {
+  public String valueIn(Map<String, String> given) {
     return given.getOrDefault(name, defaultValue);
   }
 
   /// Validates values against the known options.
   ///
-  /// @throws StorageFailure.InvalidArgument if an option is unknown or a value is not allowed
+  /// @throws StorageSystemException.InvalidArgument if an option is unknown or a value is not allowed
   public static void check(List<VolumeOption> known, Map<String, String> given)
-      throws StorageFailure.InvalidArgument {
+      throws StorageSystemException.InvalidArgument {
     for (var entry : given.entrySet()) {
       var option =
           known.stream()
@@ -40,7 +40,7 @@ public record VolumeOption(
               .findFirst()
               .orElseThrow(() -> unknown(entry.getKey(), known));
       if (!option.choices.isEmpty() && !option.choices.contains(entry.getValue())) {
-        throw new StorageFailure.InvalidArgument(
+        throw new StorageSystemException.InvalidArgument(
             "the option %s cannot be '%s'; expected one of: %s"
                 .formatted(
                     option.name,
@@ -52,8 +52,8 @@ public record VolumeOption(
 
   /// Validates a change for a driver without volume options.
   ///
-  /// @throws StorageFailure.InvalidArgument if the change sets any option
-  public static void checkNone(Change change) throws StorageFailure.InvalidArgument {
+  /// @throws StorageSystemException.InvalidArgument if the change sets any option
+  public static void checkNone(Change change) throws StorageSystemException.InvalidArgument {
     if (change instanceof Change.CreateVolume volume) {
       check(List.of(), volume.options());
     } else if (change instanceof Change.CreateClone clone) {
@@ -61,10 +61,10 @@ public record VolumeOption(
     }
   }
 
-  private static StorageFailure.InvalidArgument unknown(String name, List<VolumeOption> known) {
+  private static StorageSystemException.InvalidArgument unknown(String name, List<VolumeOption> known) {
     var shown = HumanFormat.sanitize(name);
     var names = String.join(", ", known.stream().map(VolumeOption::name).toList());
-    return new StorageFailure.InvalidArgument(
+    return new StorageSystemException.InvalidArgument(
         known.isEmpty()
             ? "unknown option '%s'; this pool has no volume options".formatted(shown)
             : "unknown option '%s'; expected one of: %s".formatted(shown, names));

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.PoolTraits.Sharing;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Verdict;
-import io.lumeo.storage.health.AdvisorTest;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.PoolTraits.SpaceSharing;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.Verdict;
+import io.lumeo.storage.health.RemedyAdvisorTest;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.DataLoss;
+import io.lumeo.storage.plan.DataLossWarning;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -54,14 +54,14 @@ public class InventoryTest {
     assertThat(INVENTORY.volume("web")).isEmpty();
   }
 
-  public static NameResolver names(Volume... volumes) {
+  public static VolumeNameResolver names(Volume... volumes) {
     var pools = List.of(GROUP, THIN_POOL);
-    return new NameResolver(
+    return new VolumeNameResolver(
         new Inventory("here", Instant.EPOCH, pools, List.of(volumes), List.of(), List.of()), "db1");
   }
 
   @Test
-  void everySpellingOfANameIsResolvedAndPrintedAddressesLeadBack() throws StorageFailure {
+  void resolvesEveryNameFormAndPrintedAddress() throws StorageSystemException {
     var names = names(VOLUME, SNAPSHOT, ORPHAN);
     for (var name : List.of("v-1", "web", "vg0/web", "vg0/pool0/web", "/dev/vg0/web")) {
       assertThat(names.volume(name)).as(name).isEqualTo(VOLUME);
@@ -80,16 +80,16 @@ public class InventoryTest {
   void aNameThatIsNotFoundGetsAHint() {
     var names = names(VOLUME, SNAPSHOT, ORPHAN);
     assertThatThrownBy(() -> names.volume("wep"))
-        .isInstanceOf(StorageFailure.NotFound.class)
+        .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessage("volume wep does not exist on db1; did you mean db1:web?");
     assertThatThrownBy(() -> names.volume("web-daily")).hasMessageEndingWith("not a volume");
     assertThatThrownBy(() -> names.snapshot("web@web-old"))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
   }
 
   @Test
-  void theTrashIsSearchedOnlyOnRequestAndAmbiguityListsTheChoices() throws StorageFailure {
-    var tags = new TreeSet<>(Set.of(OwnTags.trash("web")));
+  void theTrashIsSearchedOnlyOnRequestAndAmbiguityListsTheChoices() throws StorageSystemException {
+    var tags = new TreeSet<>(Set.of(VolumeTags.trash("web")));
     var first = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
     var second = volume("t-2", "trash-2", Volume.Kind.THIN, null).withTags(tags);
 
@@ -97,7 +97,7 @@ public class InventoryTest {
     assertThat(names(VOLUME, first).trashed("vg0/web")).isEqualTo(first);
     assertThatThrownBy(() -> names(first).volume("t-1")).hasMessageContaining("is in the trash");
     assertThatThrownBy(() -> names(first, second).trashed("web"))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageEndingWith("specify one of: db1:vg0/trash-1, db1:vg0/trash-2");
   }
 
@@ -108,18 +108,18 @@ public class InventoryTest {
 
   @Test
   void aLaterPollReplacesOnlyWhatItMeasured() {
-    var full = new Health(Health.State.OUT_OF_SPACE, "it is full");
+    var full = new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "it is full");
     var polled =
         INVENTORY.withUsage(
             List.of(
-                new UsageSample("p-1", new Usage(100, 100), null, full),
-                new UsageSample("v-1", new Usage(80, 70), null, Health.ok())));
+                new UsageSample("p-1", new SpaceUsage(100, 100), null, full),
+                new UsageSample("v-1", new SpaceUsage(80, 70), null, HealthStatus.ok())));
 
     var pool = polled.pool("p-1").orElseThrow();
-    assertThat(pool.data()).isEqualTo(new Usage(100, 100));
+    assertThat(pool.data()).isEqualTo(new SpaceUsage(100, 100));
     assertThat(pool.metadata()).isEqualTo(THIN_POOL.metadata());
     assertThat(pool.health()).isEqualTo(full);
-    assertThat(polled.volume("v-1").orElseThrow().data()).isEqualTo(new Usage(80, 70));
+    assertThat(polled.volume("v-1").orElseThrow().data()).isEqualTo(new SpaceUsage(80, 70));
     assertThat(polled.pools()).contains(GROUP);
     assertThat(polled.volumes()).contains(SNAPSHOT, ORPHAN);
   }
@@ -128,17 +128,17 @@ public class InventoryTest {
   void spaceThatPoolsShareCountsOnce() {
     var pools =
         List.of(
-            sharing("own", Sharing.NOTHING, new Usage(100, 10)),
-            sharing("a", Sharing.FREE_SPACE, new Usage(1200, 200)),
-            sharing("b", Sharing.FREE_SPACE, new Usage(1300, 400)),
-            sharing("namespace", Sharing.ALL_SPACE, new Usage(1200, 200)),
+            sharing("own", SpaceSharing.NOTHING, new SpaceUsage(100, 10)),
+            sharing("a", SpaceSharing.FREE_SPACE, new SpaceUsage(1200, 200)),
+            sharing("b", SpaceSharing.FREE_SPACE, new SpaceUsage(1300, 400)),
+            sharing("namespace", SpaceSharing.ALL_SPACE, new SpaceUsage(1200, 200)),
             THIN_POOL);
     var inventory = new Inventory("here", Instant.EPOCH, pools, List.of(), List.of(), List.of());
-    assertThat(inventory.outermostPools()).extracting(Pool::name).containsExactly("own", "a", "b");
-    assertThat(inventory.space()).isEqualTo(new Usage(610 + 90 + 1000, 610));
+    assertThat(inventory.rootPools()).extracting(Pool::name).containsExactly("own", "a", "b");
+    assertThat(inventory.totalSpace()).isEqualTo(new SpaceUsage(610 + 90 + 1000, 610));
   }
 
-  private static Pool sharing(String name, Sharing sharing, Usage data) {
+  private static Pool sharing(String name, SpaceSharing sharing, SpaceUsage data) {
     var traits = JsonRecordMapper.with(GROUP.traits(), "sharing", sharing);
     return JsonRecordMapper.with(pool(name, name, null), Map.of("traits", traits, "data", data));
   }
@@ -146,8 +146,8 @@ public class InventoryTest {
   @Test
   void volumesTakeTheSpaceOfTheirPoolUnlessItNamesAnother() {
     assertThat(INVENTORY.dataPool("pool0")).contains(THIN_POOL);
-    assertThat(INVENTORY.drawingFrom(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
-    assertThat(INVENTORY.drawingFrom(GROUP)).isEmpty();
+    assertThat(INVENTORY.volumesStoredIn(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
+    assertThat(INVENTORY.volumesStoredIn(GROUP)).isEmpty();
     var names = JsonRecordMapper.with(GROUP, "traits", JsonRecordMapper.with(GROUP.traits(), "dataPool", "p-1"));
     assertThat(JsonRecordMapper.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
         .contains(THIN_POOL);
@@ -157,65 +157,65 @@ public class InventoryTest {
   void snapshotsAreNamedByTheTimeInUtc() {
     var now = Instant.parse("2026-03-01T12:00:05Z");
     assertThat(INVENTORY.snapshotName(VOLUME, now)).isEqualTo("web-20260301T120005Z");
-    assertThat(INVENTORY.safetyName(VOLUME, now)).isEqualTo("web-before-restore-20260301T120005Z");
+    assertThat(INVENTORY.safetySnapshotName(VOLUME, now)).isEqualTo("web-before-restore-20260301T120005Z");
   }
 
   @Test
-  void aLossNamesAVolumeInTheTrashAsItWasCalled() {
-    var tags = new TreeSet<>(Set.of(OwnTags.trash("web")));
+  void aDataLossWarningUsesTheFormerName() {
+    var tags = new TreeSet<>(Set.of(VolumeTags.trash("web")));
     var trashed = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
-    assertThat(DataLoss.of(new Change.Purge("t-1"), names(trashed).inventory()))
+    assertThat(DataLossWarning.of(new Change.Purge("t-1"), names(trashed).inventory()))
         .contains("vg0/web will be permanently deleted");
   }
 
   @Test
-  void aUsageThatCannotBeIsRefused() {
-    assertThat(new Usage(200, 50).ratio()).isEqualTo(0.25);
-    assertThat(new Usage(200, 50).freeBytes()).isEqualTo(150);
-    assertThat(new Usage(0, 0).ratio()).isZero();
-    assertThatThrownBy(() -> new Usage(1, 2)).hasMessage("invalid usage: 2 of 1 bytes");
+  void rejectsInvalidUsage() {
+    assertThat(new SpaceUsage(200, 50).ratio()).isEqualTo(0.25);
+    assertThat(new SpaceUsage(200, 50).freeBytes()).isEqualTo(150);
+    assertThat(new SpaceUsage(0, 0).ratio()).isZero();
+    assertThatThrownBy(() -> new SpaceUsage(1, 2)).hasMessage("invalid usage: 2 of 1 bytes");
   }
 
   @Test
   void anInspectionThatCheckedNothingHasNotPassed() {
-    assertThat(new Inspection(List.of(), List.of()).passed()).isFalse();
-    assertThat(new Inspection(List.of(finding(true), finding(false)), List.of()).passed())
+    assertThat(new InspectionReport(List.of(), List.of()).passed()).isFalse();
+    assertThat(new InspectionReport(List.of(finding(true), finding(false)), List.of()).passed())
         .isFalse();
-    assertThat(new Inspection(List.of(finding(true)), List.of()).passed()).isTrue();
-    var unknown = new Inspection.Finding("ntfs", Verdict.NOT_VERIFIABLE, "");
+    assertThat(new InspectionReport(List.of(finding(true)), List.of()).passed()).isTrue();
+    var unknown = new InspectionReport.CheckOutcome("ntfs", Verdict.NOT_VERIFIABLE, "");
     assertThat(List.of(unknown, finding(true), finding(false)))
-        .extracting(other -> new Inspection(List.of(unknown, other), List.of()).verdict())
+        .extracting(other -> new InspectionReport(List.of(unknown, other), List.of()).verdict())
         .containsExactly(Verdict.NOT_VERIFIABLE, Verdict.PASSED, Verdict.FAILED);
   }
 
   @Test
-  void aCapabilityIsAskedForAndNotAssumed() {
-    assertThat(THIN_POOL.can(Capability.EXTEND_DATA)).isTrue();
-    assertThat(THIN_POOL.can(Capability.ADD_DEVICES)).isFalse();
-    assertThat(VOLUME.can(Capability.TRIM)).isTrue();
-    assertThat(VOLUME.can(Capability.CLASSIC_SNAPSHOT)).isFalse();
-    assertThat(Health.ok().isOk()).isTrue();
-    assertThat(new Health(Health.State.FAILED, "gone").isOk()).isFalse();
+  void reportsOnlyDeclaredCapabilities() {
+    assertThat(THIN_POOL.supports(StorageCapability.EXTEND_DATA)).isTrue();
+    assertThat(THIN_POOL.supports(StorageCapability.ADD_DEVICES)).isFalse();
+    assertThat(VOLUME.supports(StorageCapability.TRIM)).isTrue();
+    assertThat(VOLUME.supports(StorageCapability.CLASSIC_SNAPSHOT)).isFalse();
+    assertThat(HealthStatus.ok().isOk()).isTrue();
+    assertThat(new HealthStatus(HealthStatus.State.FAILED, "gone").isOk()).isFalse();
   }
 
-  private static Inspection.Finding finding(boolean passed) {
-    return new Inspection.Finding("e2fsck -fn", passed, "");
+  private static InspectionReport.CheckOutcome finding(boolean passed) {
+    return new InspectionReport.CheckOutcome("e2fsck -fn", passed, "");
   }
 
   private static Pool pool(String uuid, String name, @Nullable String parent) {
     return new Pool(
         uuid,
         name,
-        AdvisorTest.traits(parent != null),
+        RemedyAdvisorTest.traits(parent != null),
         parent,
-        new Usage(1 << 30, 1 << 20),
+        new SpaceUsage(1 << 30, 1 << 20),
         null,
         4 << 20,
         7,
         null,
         new TreeSet<>(),
-        Health.ok(),
-        EnumSet.of(Capability.EXTEND_DATA));
+        HealthStatus.ok(),
+        EnumSet.of(StorageCapability.EXTEND_DATA));
   }
 
   private static Volume volume(
@@ -235,7 +235,7 @@ public class InventoryTest {
         false,
         false,
         null,
-        Health.ok(),
-        Set.of(Capability.TRIM));
+        HealthStatus.ok(),
+        Set.of(StorageCapability.TRIM));
   }
 }

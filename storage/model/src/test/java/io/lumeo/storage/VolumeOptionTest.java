@@ -15,8 +15,8 @@ class VolumeOptionTest {
 
   @Test
   void anOptionThatIsNotGivenHasItsDefault() {
-    assertThat(THICK.in(Map.of())).isEqualTo("false");
-    assertThat(THICK.in(Map.of("thick", "true"))).isEqualTo("true");
+    assertThat(THICK.valueIn(Map.of())).isEqualTo("false");
+    assertThat(THICK.valueIn(Map.of("thick", "true"))).isEqualTo("true");
   }
 
   @Test
@@ -26,14 +26,14 @@ class VolumeOptionTest {
   }
 
   @Test
-  void aValueThatIsNoChoiceIsRefusedWithTheChoices() {
+  void anInvalidValueListsTheChoices() {
     assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thick", "yes")))
-        .isInstanceOf(StorageFailure.InvalidArgument.class)
+        .isInstanceOf(StorageSystemException.InvalidArgument.class)
         .hasMessage("the option thick cannot be 'yes'; expected one of: false, true");
   }
 
   @Test
-  void anUnknownOptionIsRefusedWithThoseThatThereAre() {
+  void anUnknownOptionListsTheKnownOnes() {
     assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thikc", "true")))
         .hasMessage("unknown option 'thikc'; expected one of: thick, host");
     assertThatThrownBy(() -> VolumeOption.check(List.of(), Map.of("thick", "true")))

@@ -6,7 +6,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.service.cluster.FileDescriptions;
 import io.lumeo.service.cluster.FileService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ public final class ClientCommands {
   }
 
   @Command(name = "status", description = "Show cluster health and file statistics.")
-  void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
     printer.document(status, () -> FileText.status(status, printer));
@@ -78,7 +78,7 @@ public final class ClientCommands {
               names = {"-y", "--yes"},
               description = "Overwrite an unversioned file without confirmation.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
     var file = files(options, yes).upload(source, target, given, resumable);
     session.printer(options).done(Long.toString(file.id()), file);
@@ -105,7 +105,7 @@ public final class ClientCommands {
               names = {"-y", "--yes"},
               description = "Overwrite the target without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (target.toString().equals("-")) {
       files(options, yes).download(name, session.console().bytes());
       return;
@@ -115,7 +115,7 @@ public final class ClientCommands {
   }
 
   @Command(name = "list", description = "List files and directories by path prefix.")
-  void list(@Mixin FileListOptions options) throws StorageFailure, IOException {
+  void list(@Mixin FileListOptions options) throws StorageSystemException, IOException {
     var rows = files(options, false).list(options.listing());
     session.printer(options).list(rows, FileText.ROWS);
   }
@@ -139,7 +139,7 @@ public final class ClientCommands {
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     print(options, files(options, yes).delete(name, now, recursive));
   }
 
@@ -157,7 +157,7 @@ public final class ClientCommands {
               names = {"-y", "--yes"},
               description = "Overwrite an unversioned file without confirmation.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     print(options, files(options, yes).restore(name, recursive));
   }
 
@@ -165,7 +165,7 @@ public final class ClientCommands {
   void abort(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ID", description = "Upload ID, from 'list --uploads'.") long id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     print(options, files(options, false).abort(id));
   }
 
@@ -179,7 +179,7 @@ public final class ClientCommands {
   int verify(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var verified = files(options, false).verify(name);
     var printer = session.printer(options);
     printer.document(verified, () -> FileText.verified(verified, printer));
@@ -208,7 +208,7 @@ public final class ClientCommands {
           String shown,
       @Option(names = "--read-only", description = "Mount read-only.")
           boolean readOnly)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     files(options, false)
         .mount(
             directory,
@@ -224,7 +224,7 @@ public final class ClientCommands {
   record Mounted(String prefix, String mountPoint) {}
 
   @Command(name = "rules", description = "List the storage rules of all directories.")
-  void rules(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void rules(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var rules = files(options, false).rules();
     session.printer(options).list(rules, FileText.RULES);
   }
@@ -242,14 +242,14 @@ public final class ClientCommands {
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     print(options, files(options, yes).rule(options.request()));
   }
 
   @Command(
       name = "gc",
       description = "Reclaim the space of deleted files now.")
-  void gc(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void gc(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var totals = files(options, false).collectGarbage();
     session.printer(options).done(FileText.segments(totals), totals);
   }
@@ -267,7 +267,7 @@ public final class ClientCommands {
   }
 
   private FileService files(ClusterOptions options, boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return new FileService(options.cluster(session, yes));
   }
 

@@ -10,8 +10,8 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,14 +67,14 @@ public final class ClusterCommands {
       name = "status",
       description =
           "Show cluster health, capacity, nodes and repair progress.")
-  void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterText.status(status, printer));
   }
 
   @Command(name = "nodes", description = "List the masters, datanodes and gateways.")
-  void nodes(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void nodes(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = cluster(options).status();
     if (status.stale()) {
       session.console().warn(status.healthReason());
@@ -90,8 +90,8 @@ public final class ClusterCommands {
       @Parameters(
               paramLabel = "VOLUME",
               description = "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT].")
-          Address volume)
-      throws StorageFailure, IOException {
+          StorageAddress volume)
+      throws StorageSystemException, IOException {
     var cluster = new ClusterService(options.cluster(session, false, volume));
     printer(options).list(cluster.extents(volume.path()), ClusterText.EXTENTS);
   }
@@ -108,7 +108,7 @@ public final class ClusterCommands {
       @Parameters(
               paramLabel = "VOLUME",
               description = "A volume that is not in use: [SYSTEM:]VOLUME.")
-          Address volume,
+          StorageAddress volume,
       @Option(
               names = "--discard",
               description =
@@ -119,7 +119,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var done =
         new ClusterRecoveryService(options.cluster(session, yes, volume)).salvage(volume, discard);
     var printer = printer(options);
@@ -146,7 +146,7 @@ public final class ClusterCommands {
               defaultValue = "1h",
               description = "Lifetime of the token (default: 1h).")
           Duration validFor)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var cluster = cluster(options);
     var token = cluster.newToken(Peer.Role.valueOf(role.name()), validFor);
     printer(options).done(token, new Token(token, role, validFor.toSeconds()));
@@ -163,7 +163,7 @@ public final class ClusterCommands {
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
       @Option(names = "--stop", description = "End the maintenance.") boolean stop)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (stop) {
       changes(options).resume(node);
     } else {
@@ -179,7 +179,7 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
       @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
           boolean stop)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (stop) {
       changes(options).resume(node);
     } else {
@@ -192,7 +192,7 @@ public final class ClusterCommands {
       @Mixin WaitOptions options,
       @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
           boolean stop)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     changes(options).rebalance(!stop);
   }
 
@@ -209,7 +209,7 @@ public final class ClusterCommands {
               paramLabel = "SIZE",
               description = "Maximum bytes per second to each datanode; 0 for no limit.")
           @Nullable Size limit)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (limit == null) {
       changes(options).repair();
       return;
@@ -230,7 +230,7 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "NODE", arity = "0..*", description = "Datanodes to scrub (default: all).")
           @Nullable List<String> nodes,
       @Option(names = "--stop", description = "Stop running scrubs.") boolean stop)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return changes(options)
         .scrub(nodes == null ? List.of() : nodes, stop ? ScrubAction.STOP : ScrubAction.START);
   }
@@ -238,7 +238,7 @@ public final class ClusterCommands {
   @Command(
       name = "scan",
       description = "Recalculate the space usage of all volumes now.")
-  void scan(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+  void scan(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var space = cluster(options).scan().space();
     printer(options).done(ClusterText.space(space), space);
   }
@@ -254,7 +254,7 @@ public final class ClusterCommands {
   void addDisks(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "NODE", description = "The datanode.") String node)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var cluster = cluster(options);
     var disks = cluster.addDisks(node);
     if (!disks.changed().isEmpty()) {
@@ -290,7 +290,7 @@ public final class ClusterCommands {
               paramLabel = "RAFT_ADDRESS",
               description = "HOST:PORT for Raft traffic.")
           String raftAddress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var cluster = cluster(options);
     var added = cluster.addMaster(node, address, raftAddress);
     printer(options).done(node + " is a master", added);
@@ -310,7 +310,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes)).remove(node);
     printer(options).done(node + " is removed", new Removed(node));
   }
@@ -334,7 +334,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes))
         .revoke(new Peer(Peer.Role.valueOf(role.name()), name));
     printer(options)
@@ -363,7 +363,7 @@ public final class ClusterCommands {
               paramLabel = "TIME",
               description = "Afterwards, delete backups of this kind that are older than TIME.")
           @Nullable Duration keep)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     recovery(options, false)
         .backUp(
             where,
@@ -391,7 +391,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var cluster = recovery(options, yes);
     var leftOut = without == null ? List.<String>of() : without;
     if (!leftOut.isEmpty()) {
@@ -409,17 +409,17 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
           String found,
       @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.")
-          Address volume,
+          StorageAddress volume,
       @Option(
               names = "--over",
               paramLabel = "SNAPSHOT",
               description =
                   "Snapshot that supplies the unwritten ranges (default: zeroes).")
-          @Nullable Address over)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress over)
+      throws StorageSystemException, IOException {
     var named = over == null || over.system().isEmpty() ? volume : over;
     if (!volume.system().isEmpty() && !volume.system().equals(named.system())) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "%s and %s name different systems; both must be in one cluster"
               .formatted(volume.quoted(), named.quoted()));
     }
@@ -461,14 +461,14 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var context = session.context(options.selector(), options.output(), dryRun, yes);
     var cluster = new ClusterRecoveryService(ChosenCluster.of(context, options.credentials));
     var result = cluster.recoverFiles(directory, inPlace);
     var printer = printer(options);
     printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
     if (!result.isComplete()) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "some files cannot be recovered, so the segments are kept; start all datanodes"
               + " and retry, or delete the segments with 'lumeo cluster discard'");
     }
@@ -489,11 +489,11 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     printer(options).done(found + " is discarded", recovery(options, yes).discard(found));
   }
 
-  private NodeChanges changes(WaitOptions options) throws StorageFailure, IOException {
+  private NodeChanges changes(WaitOptions options) throws StorageSystemException, IOException {
     return new NodeChanges(cluster(options), options, printer(options));
   }
 
@@ -501,12 +501,12 @@ public final class ClusterCommands {
     return session.printer(options);
   }
 
-  private ClusterService cluster(ClusterOptions options) throws StorageFailure, IOException {
+  private ClusterService cluster(ClusterOptions options) throws StorageSystemException, IOException {
     return new ClusterService(options.cluster(session, false));
   }
 
   private ClusterRecoveryService recovery(ClusterOptions options, boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return new ClusterRecoveryService(options.cluster(session, yes));
   }
 }

@@ -4,8 +4,8 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ChosenCluster;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,12 +37,12 @@ class ClusterOptions extends HostOptions {
     return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 
-  ChosenCluster cluster(CliSession session, boolean yes) throws StorageFailure, IOException {
+  ChosenCluster cluster(CliSession session, boolean yes) throws StorageSystemException, IOException {
     return ChosenCluster.of(session.context(this, yes), credentials);
   }
 
-  ChosenCluster cluster(CliSession session, boolean yes, Address address)
-      throws StorageFailure, IOException {
+  ChosenCluster cluster(CliSession session, boolean yes, StorageAddress address)
+      throws StorageSystemException, IOException {
     return ChosenCluster.of(session.context(this, yes), credentials, address);
   }
 }

@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /// Starts maintenance, decommission, rebalance and scrub operations, and waits for them.
 record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer) {
-  void maintenance(String node) throws StorageFailure, IOException {
+  void maintenance(String node) throws StorageSystemException, IOException {
     cluster.setMode(node, NodeMode.MAINTENANCE);
     await(
         node,
@@ -35,7 +35,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
             .formatted(node));
   }
 
-  void decommission(String node) throws StorageFailure, IOException {
+  void decommission(String node) throws StorageSystemException, IOException {
     cluster.setMode(node, NodeMode.DECOMMISSIONING);
     await(
         node,
@@ -47,7 +47,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
             .formatted(node, options.command("cluster", "remove", node)));
   }
 
-  void resume(String node) throws StorageFailure, IOException {
+  void resume(String node) throws StorageSystemException, IOException {
     printer.done(node + " is in service", cluster.setMode(node, NodeMode.IN_SERVICE));
   }
 
@@ -55,7 +55,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
 
   private void await(
       String node, BiFunction<ClusterView, NodeView, Optional<String>> left, String done)
-      throws StorageFailure {
+      throws StorageSystemException {
     Function<Look, Optional<String>> line =
         look ->
             left.apply(look.status(), look.node())
@@ -71,7 +71,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
     printer.done(line.apply(last).orElse(done), last.node());
   }
 
-  void rebalance(boolean running) throws StorageFailure, IOException {
+  void rebalance(boolean running) throws StorageSystemException, IOException {
 
     cluster.rebalance(running);
     Function<ClusterView, Optional<String>> left =
@@ -87,7 +87,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
   }
 
   /// Waits until every extent has its replicas.
-  void repair() throws StorageFailure {
+  void repair() throws StorageSystemException {
     Function<ClusterView, Optional<String>> left =
         status -> {
           var healing = status.healing();
@@ -104,7 +104,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
   ///
   /// @param named empty for all datanodes that are up
   /// @return the exit code
-  int scrub(List<String> named, ScrubAction action) throws StorageFailure, IOException {
+  int scrub(List<String> named, ScrubAction action) throws StorageSystemException, IOException {
 
     var nodes = named.isEmpty() ? liveDatanodes() : named;
     var before = scrubs(nodes);
@@ -120,7 +120,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
       var scrub = scrubs.get(i);
       var finished = scrub.lastFinished();
       if (!scrub.running() && (finished == null || finished.equals(before.get(i).lastFinished()))) {
-        throw new StorageFailure.Cancelled(
+        throw new StorageSystemException.Cancelled(
             "the scrub of %s was stopped, or the datanode restarted; run it again"
                 .formatted(scrub.node()));
       }
@@ -128,14 +128,14 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
     return ExitCode.OK.code();
   }
 
-  private List<String> liveDatanodes() throws StorageFailure {
+  private List<String> liveDatanodes() throws StorageSystemException {
     return cluster.status().nodes().stream()
         .filter(node -> node.role() == Peer.Role.DATANODE && node.state() != NodeView.State.DOWN)
         .map(NodeView::name)
         .toList();
   }
 
-  private List<ScrubView> scrubs(List<String> nodes) throws StorageFailure {
+  private List<ScrubView> scrubs(List<String> nodes) throws StorageSystemException {
     var scrubs = new ArrayList<ScrubView>();
     for (var node : nodes) {
       scrubs.add(cluster.scrubStatus(node));

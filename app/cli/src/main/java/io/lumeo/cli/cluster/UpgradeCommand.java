@@ -8,7 +8,7 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.RestartCommand;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,9 +70,9 @@ public final class UpgradeCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     if (!timeout.isPositive()) {
-      throw new StorageFailure.InvalidArgument("--timeout must be positive, for example 10m");
+      throw new StorageSystemException.InvalidArgument("--timeout must be positive, for example 10m");
     }
     var printer = session.printer(options);
     var cluster =

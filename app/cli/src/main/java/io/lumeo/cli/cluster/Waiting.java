@@ -5,7 +5,7 @@ import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,14 +19,14 @@ record Waiting(WaitOptions options, Printer printer) {
   /// Reads the operation's state.
   @FunctionalInterface
   interface Look<T> {
-    T take() throws StorageFailure;
+    T take() throws StorageSystemException;
   }
 
   /// Polls until the operation has finished, or once with `--no-wait`, and returns the last state.
   ///
   /// @param left describes the remaining work; empty when there is none
-  /// @throws StorageFailure.TimedOut after `--timeout`
-  <T> T until(Look<T> look, Function<T, Optional<String>> left) throws StorageFailure {
+  /// @throws StorageSystemException.TimedOut after `--timeout`
+  <T> T until(Look<T> look, Function<T, Optional<String>> left) throws StorageSystemException {
     var window = new RetryWindow(Objects.requireNonNullElse(options.timeout, FOR_EVER), PAUSE);
     var said = "";
     while (true) {
@@ -40,7 +40,7 @@ record Waiting(WaitOptions options, Printer printer) {
         printer.done(Printer.oneLine(said), said);
       }
       if (!window.awaitNextAttempt()) {
-        throw new StorageFailure.TimedOut("timed out; the operation continues: " + line.get());
+        throw new StorageSystemException.TimedOut("timed out; the operation continues: " + line.get());
       }
     }
   }

@@ -2,8 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.DestroyOptions;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -31,10 +31,10 @@ final class GroupVerbs {
       })
   int extend(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.onGroup(options, group, (groups, at) -> groups.addDevices(at, devices));
   }
 
@@ -47,14 +47,14 @@ final class GroupVerbs {
       })
   int restore(
       @Mixin DestroyOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Option(
               names = "--backup",
               required = true,
               paramLabel = "NAME",
               description = "Backup file name, as shown in the plan that created it.")
           String backup)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.onGroup(options, group, (groups, at) -> groups.restoreMetadata(at, backup));
   }
 }

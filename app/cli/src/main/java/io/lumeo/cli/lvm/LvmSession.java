@@ -6,8 +6,8 @@ import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.function.Function;
 
@@ -16,25 +16,25 @@ import java.util.function.Function;
 record LvmSession(CliSession session) {
   @FunctionalInterface
   interface Call<S> {
-    ChangeReport on(S service, Address address) throws StorageFailure, IOException;
+    ChangeReport on(S service, StorageAddress address) throws StorageSystemException, IOException;
   }
 
-  int onGroup(ChangeOptions options, Address address, Call<VolumeGroupService> call)
-      throws StorageFailure, IOException {
+  int onGroup(ChangeOptions options, StorageAddress address, Call<VolumeGroupService> call)
+      throws StorageSystemException, IOException {
     return run(options, address, VolumeGroupService::new, call);
   }
 
-  int onVolume(ChangeOptions options, Address address, Call<VolumeService> call)
-      throws StorageFailure, IOException {
+  int onVolume(ChangeOptions options, StorageAddress address, Call<VolumeService> call)
+      throws StorageSystemException, IOException {
     return run(options, address, VolumeService::new, call);
   }
 
   /// Returns the exit code.
   <S> int run(
-      ChangeOptions options, Address address, Function<ServiceContext, S> service, Call<S> call)
-      throws StorageFailure, IOException {
+      ChangeOptions options, StorageAddress address, Function<ServiceContext, S> service, Call<S> call)
+      throws StorageSystemException, IOException {
     boolean isLocal = address.system().isEmpty() && !options.selector().choosesSystem();
-    var meant = isLocal ? new Address("local", address.path()) : address;
+    var meant = isLocal ? new StorageAddress("local", address.path()) : address;
     return session.print(options, call.on(service.apply(session.context(options)), meant));
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,9 +26,9 @@ final class MaintenanceVerbs {
   @Command(name = "backup", description = "Refresh LVM's backup of a volume group's metadata.")
   int backup(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
-      throws StorageFailure, IOException {
-    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, Maintenance.BACKUP));
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.BACKUP));
   }
 
   @Command(
@@ -36,25 +36,25 @@ final class MaintenanceVerbs {
       description = "Rewrite outdated or damaged copies of a volume group's metadata.")
   int metadata(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onGroup(
-        options, name, (groups, at) -> groups.maintain(at, Maintenance.METADATA));
+        options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.METADATA));
   }
 
   @Command(name = "resize", description = "Resize physical volumes whose devices have grown.")
   int resize(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
-      throws StorageFailure, IOException {
-    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, Maintenance.RESIZE));
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.RESIZE));
   }
 
   @Command(name = "monitor", description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
   int monitor(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onGroup(options, name, VolumeGroupService::monitor);
   }
 
@@ -63,8 +63,8 @@ final class MaintenanceVerbs {
       description = "Activate a volume automatically with its volume group.")
   int autoactivate(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.autoActivate(VolumeLookup.any(at)));
   }

@@ -6,8 +6,8 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.Tags;
 import io.lumeo.service.pool.NewThinPool;
 import io.lumeo.service.pool.VolumeGroupService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class PoolVerbs {
   @Command(name = "create", description = "Create a thin pool in a volume group.")
   int create(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Parameters(paramLabel = "NAME", description = "Pool name.") String name,
       @Parameters(paramLabel = "SIZE", description = "Data size.") Size size,
       @Option(
@@ -60,7 +60,7 @@ final class PoolVerbs {
               description = "LVM metadata profile.")
           @Nullable String profile,
       @Mixin Tags tags)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var pool =
         new NewThinPool(
             name,
@@ -90,8 +90,8 @@ final class PoolVerbs {
       })
   int repair(
       @Mixin DestroyOptions options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onGroup(options, name, VolumeGroupService::repairThinPool);
   }
 }

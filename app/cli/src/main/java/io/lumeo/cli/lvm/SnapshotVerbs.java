@@ -3,8 +3,8 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,12 +28,12 @@ final class SnapshotVerbs {
   int extend(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot: GROUP/NAME.")
-          Address snapshot,
+          StorageAddress snapshot,
       @Parameters(
               paramLabel = "SIZE",
               description = "New size, or +SIZE to add.")
           SizeChange size)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.run(
         options,
         snapshot,

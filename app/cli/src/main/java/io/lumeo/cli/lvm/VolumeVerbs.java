@@ -2,8 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,8 +28,8 @@ final class VolumeVerbs {
       description = "Activate a volume or snapshot, ignoring its activation-skip flag.")
   int activate(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), true));
   }
@@ -37,8 +37,8 @@ final class VolumeVerbs {
   @Command(name = "deactivate", description = "Deactivate an unused volume.")
   int deactivate(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), false));
   }
@@ -51,13 +51,13 @@ final class VolumeVerbs {
       })
   int unlock(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name,
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name,
       @Option(
               names = "--key-file",
               paramLabel = "FILE",
               description = "Key file on the host (default: the one last used).")
           @Nullable String keyFile)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.unlock(VolumeLookup.any(at), keyFile));
   }
@@ -65,8 +65,8 @@ final class VolumeVerbs {
   @Command(name = "lock", description = "Lock an encrypted volume.")
   int lock(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
     return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeLookup.any(at)));
   }
 }

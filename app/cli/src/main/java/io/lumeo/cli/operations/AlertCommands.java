@@ -7,7 +7,7 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.monitoring.AlertService;
 import io.lumeo.service.monitoring.AlertService.Line;
 import io.lumeo.service.monitoring.AlertService.Tested;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -46,7 +46,7 @@ record AlertCommands(CliSession session) {
               paramLabel = "SYSTEM",
               description = "Show only this system.")
           @Nullable String system)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var lines = new AlertService(session.context(options)).firing(system);
     var printer = session.printer(options);
     printer.document(

@@ -7,7 +7,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.audit.AuditNames;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.audit.AuditService.Line;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -23,7 +23,7 @@ record AuditCommands(CliSession session) {
       name = "list",
       description = "List audit records, newest first.")
   void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var found = new AuditService(session.context(options)).search(filter.filter());
     session.printer(options).list(found.lines(), columns(found.names()));
   }

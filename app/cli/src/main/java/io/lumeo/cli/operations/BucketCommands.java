@@ -6,11 +6,11 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.buckets.StoredCopy;
-import io.lumeo.copies.buckets.TrashedCopy;
+import io.lumeo.copies.buckets.SnapshotBackup;
+import io.lumeo.copies.buckets.TrashedBackup;
 import io.lumeo.service.backup.BucketService;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -33,10 +33,10 @@ import picocli.CommandLine.Parameters;
 final class BucketCommands {
   private static final String PLACE = "s3://BUCKET/PREFIX";
   private static final String COPY = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
-  private static final List<Column<StoredCopy>> COLUMNS =
+  private static final List<Column<SnapshotBackup>> COLUMNS =
       List.of(
           Column.text("BACKUP", copy -> copy.manifest().name()),
-          Column.text("ID", StoredCopy::shortId),
+          Column.text("ID", SnapshotBackup::shortId),
           Column.text("TAKEN", copy -> copy.manifest().takenAt().truncatedTo(ChronoUnit.SECONDS)),
           Column.number("SIZE", copy -> HumanFormat.bytes(copy.manifest().sizeBytes())),
           Column.number("DATA", copy -> HumanFormat.bytes(copy.manifest().dataBytes())));
@@ -73,26 +73,26 @@ final class BucketCommands {
       @Parameters(paramLabel = "URL", description = PLACE) String url,
       @Option(names = "--trash", description = "List the backups in the trash.") boolean trash,
       @Mixin Output output)
-      throws StorageFailure {
+      throws StorageSystemException {
     try (var bucket = open(url, output)) {
       var contents = bucket.contents();
       var printer = output.to(session.console());
       if (trash) {
         printer.list(contents.trash(), trashColumns());
       } else {
-        printer.list(contents.copies(), COLUMNS);
+        printer.list(contents.backups(), COLUMNS);
       }
       contents.unreadable().values().forEach(session.console()::warn);
       return (contents.unreadable().isEmpty() ? ExitCode.OK : ExitCode.FAILED).code();
     }
   }
 
-  private static List<Column<TrashedCopy>> trashColumns() {
+  private static List<Column<TrashedBackup>> trashColumns() {
     return List.of(
-        Column.text("BACKUP", it -> it.copy().manifest().name()),
-        Column.text("ID", it -> it.copy().shortId()),
-        Column.number("DATA", it -> HumanFormat.bytes(it.copy().manifest().dataBytes())),
-        Column.text("UNTIL", it -> it.until().truncatedTo(ChronoUnit.SECONDS)));
+        Column.text("BACKUP", it -> it.backup().manifest().name()),
+        Column.text("ID", it -> it.backup().shortId()),
+        Column.number("DATA", it -> HumanFormat.bytes(it.backup().manifest().dataBytes())),
+        Column.text("UNTIL", it -> it.expiresAt().truncatedTo(ChronoUnit.SECONDS)));
   }
 
   @Command(name = "verify", description = "Read a backup and verify its checksums.")
@@ -100,7 +100,7 @@ final class BucketCommands {
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
       @Parameters(index = "1", paramLabel = "BACKUP", description = COPY) String name,
       @Mixin Output output)
-      throws StorageFailure {
+      throws StorageSystemException {
     try (var bucket = open(url, output)) {
       var copy = bucket.verify(name);
       var manifest = copy.manifest();
@@ -121,7 +121,7 @@ final class BucketCommands {
                   "Delete permanently, and free the chunks that no other backup uses.")
           boolean now,
       @Mixin Deleting options)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
       return now
           ? printDeleted(options, bucket.name(), bucket.delete(names))
@@ -134,7 +134,7 @@ final class BucketCommands {
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
       @Parameters(index = "1", paramLabel = "BACKUP", description = COPY) String name,
       @Mixin Changing options)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     try (var bucket = BucketService.open(session.context(options), url)) {
       var copy = bucket.restore(name);
       var what = copy.manifest().name();
@@ -152,13 +152,13 @@ final class BucketCommands {
           "Delete expired backups from the trash, and free unused chunks.")
   int prune(
       @Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Deleting options)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
       return printDeleted(options, bucket.name(), bucket.prune());
     }
   }
 
-  private BucketService open(String url, Output output) throws StorageFailure {
+  private BucketService open(String url, Output output) throws StorageSystemException {
     return BucketService.open(session.context(SystemSelector.DEFAULT, output, false, false), url);
   }
 
@@ -171,7 +171,7 @@ final class BucketCommands {
         deleted.freed());
   }
 
-  private int printTrashed(Changing options, String bucket, List<StoredCopy> copies) {
+  private int printTrashed(Changing options, String bucket, List<SnapshotBackup> copies) {
     var what = String.join(", ", copies.stream().map(copy -> copy.manifest().name()).toList());
     var printer = session.printer(options);
     if (options.dryRun) {
@@ -182,7 +182,7 @@ final class BucketCommands {
         () -> {
           printer.line(
               "moved %s to the trash; after %d days 'lumeo bucket prune' frees the space"
-                  .formatted(what, Change.Trash.USUAL_TIME.toDays()));
+                  .formatted(what, Change.Trash.DEFAULT_RETENTION.toDays()));
           for (var copy : copies) {
             printer.line(
                 "to undo: lumeo bucket restore %s %s"

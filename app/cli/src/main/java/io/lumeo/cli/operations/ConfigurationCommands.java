@@ -13,7 +13,7 @@ import io.lumeo.configuration.syntax.Mistake;
 import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.StateService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +96,7 @@ record ConfigurationCommands(CliSession session) {
 
 
   @Command(name = "history", description = "List the applied versions.")
-  void history(@Mixin ConfigurationOptions options) throws StorageFailure, IOException {
+  void history(@Mixin ConfigurationOptions options) throws StorageSystemException, IOException {
     session
         .printer(options)
         .list(new ConfigurationService(session.context(options)).versions(), VERSIONS);
@@ -114,7 +114,7 @@ record ConfigurationCommands(CliSession session) {
           @Nullable Integer from,
       @Parameters(arity = "0..1", paramLabel = "TO", description = "A later version.")
           @Nullable Integer to)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     print(options, new ConfigurationService(session.context(options)).diff(from, to));
   }
 
@@ -132,7 +132,7 @@ record ConfigurationCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var active =
         new ConfigurationService(session.context(options, yes)).rollBack(number, options.reason);
     return report(options, active, "roll back to version " + number);

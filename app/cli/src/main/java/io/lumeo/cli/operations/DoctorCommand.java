@@ -13,8 +13,8 @@ import io.lumeo.reports.doctor.Gauge;
 import io.lumeo.reports.doctor.NagiosAnswer;
 import io.lumeo.reports.doctor.TextReport;
 import io.lumeo.service.monitoring.DoctorService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.ChangeRemedies;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Instant;
@@ -59,7 +59,7 @@ final class DoctorCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     if (nagios) {
       return answer();
     }
@@ -78,7 +78,7 @@ final class DoctorCommand implements Callable<Integer> {
     return round.hasProblems() ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
-  private DoctorService.Report round() throws StorageFailure, IOException {
+  private DoctorService.Report round() throws StorageSystemException, IOException {
     return new DoctorService(session.context(options)).examine(system.replaceFirst(":$", ""));
   }
 
@@ -105,7 +105,7 @@ final class DoctorCommand implements Callable<Integer> {
           round.failure() == null || round.hasProblems()
               ? NagiosAnswer.of(round.examination())
               : NagiosAnswer.unknown(String.valueOf(round.failure().getMessage()));
-    } catch (StorageFailure | IOException e) {
+    } catch (StorageSystemException | IOException e) {
       answer = NagiosAnswer.unknown(String.valueOf(e.getMessage()));
     }
     answer.lines().forEach(session.console().out()::println);
@@ -156,7 +156,7 @@ final class DoctorCommand implements Callable<Integer> {
         @Nullable String change,
         @Nullable Change parameters) {
       static AdviceView of(Remedy advice) {
-        var change = ChangeRemedies.change(advice);
+        var change = ChangeRemedyConverter.toChange(advice);
         return new AdviceView(
             advice.kind(),
             advice.action(),

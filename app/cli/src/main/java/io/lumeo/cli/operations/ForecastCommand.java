@@ -7,8 +7,8 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.monitoring.ForecastLine;
 import io.lumeo.service.monitoring.ForecastService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ final class ForecastCommand implements Callable<Integer> {
       description =
           "Pool, volume group or volume to show in detail, or SYSTEM: (default: a summary"
               + " of all).")
-  private @Nullable Address address;
+  private @Nullable StorageAddress address;
 
   @Option(
       names = "--what-if",
@@ -73,7 +73,7 @@ final class ForecastCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     try (var forecasts = new ForecastService(session.context(options), address)) {
       var systems = forecasts.poll();
       var printer = session.printer(options);

@@ -7,7 +7,7 @@ import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.policy.PolicyRunService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -26,7 +26,7 @@ record GrowCommands(CliSession session) {
   @Command(
       name = "explain",
       description = "Explain the current decision of each auto-extend rule.")
-  int explain(@Mixin HostOptions options) throws StorageFailure, IOException {
+  int explain(@Mixin HostOptions options) throws StorageSystemException, IOException {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
         .printer(options)

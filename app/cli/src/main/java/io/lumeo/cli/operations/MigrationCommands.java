@@ -12,8 +12,8 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ record MigrationCommands(CliSession session) {
   int start(
       @Mixin EditOptions options,
       @Parameters(index = "0", paramLabel = "VOLUME", description = "[SYSTEM:][POOL/]VOLUME.")
-          Address volume,
+          StorageAddress volume,
       @Parameters(
               index = "1",
               paramLabel = "TARGET",
@@ -75,7 +75,7 @@ record MigrationCommands(CliSession session) {
               defaultValue = MigrationService.DEFAULT_SCHEDULE,
               description = "Schedule for copying changes (default: every 15 minutes).")
           String schedule)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var started = locator(options, volume, false).start(volume, target, name, schedule);
     var printer = session.printer(options);
     var status = started.status();
@@ -115,7 +115,7 @@ record MigrationCommands(CliSession session) {
       })
   int finish(
       @Mixin EditOptions options,
-      @Parameters(index = "0", paramLabel = "VOLUME", description = WHICH) Address volume,
+      @Parameters(index = "0", paramLabel = "VOLUME", description = WHICH) StorageAddress volume,
       @Parameters(
               index = "1..*",
               paramLabel = "COMMAND",
@@ -131,7 +131,7 @@ record MigrationCommands(CliSession session) {
                   "Time to wait for the volume to be idle (default: 1m with COMMAND,"
                       + " otherwise 0).")
           @Nullable Duration wait)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var hook = Optional.ofNullable(stop).map(words -> new Hook(words, STOP_DEADLINE));
     var patience = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
     var locator = locator(options, volume, false);
@@ -149,12 +149,12 @@ record MigrationCommands(CliSession session) {
       description = "Cancel a migration and delete its copies and snapshots.")
   int cancel(
       @Mixin EditOptions options,
-      @Parameters(paramLabel = "VOLUME", description = WHICH) Address volume,
+      @Parameters(paramLabel = "VOLUME", description = WHICH) StorageAddress volume,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var locator = locator(options, volume, yes);
     var migration = locator.find(volume);
     var cancelled = locator.migrations().cancel(migration, volume.toString());
@@ -171,14 +171,14 @@ record MigrationCommands(CliSession session) {
     return ExitCode.OK.code();
   }
 
-  private MigrationLocator locator(EditOptions options, Address volume, boolean yes)
+  private MigrationLocator locator(EditOptions options, StorageAddress volume, boolean yes)
       throws IOException {
     var context = session.context(options, yes);
     return new MigrationLocator(
         context, MigrationService.of(context, volume.system(), options.reason));
   }
 
-  private void print(EditOptions options, Address address, MovedVolume moved) {
+  private void print(EditOptions options, StorageAddress address, MovedVolume moved) {
     var printer = session.printer(options);
     printer.document(
         moved,

@@ -9,8 +9,8 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.policy.PolicyService.Summary;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -53,13 +53,13 @@ record PolicyCommands(CliSession session) {
   int add(
       @Mixin PolicyOptions options,
       @Parameters(arity = "1..*", paramLabel = "VOLUME", description = VOLUMES)
-          List<Address> volumes,
+          List<StorageAddress> volumes,
       @Option(
               names = "--name",
               paramLabel = "POLICY",
               description = "Policy name (default: the name of the first volume).")
           @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var settings = options.change();
     if (settings.schedule() == null) {
       throw new StorageException.InvalidArgument(
@@ -78,8 +78,8 @@ record PolicyCommands(CliSession session) {
               names = "--volume",
               paramLabel = "VOLUME",
               description = "Replace the policy's volumes; repeatable.")
-          @Nullable List<Address> volumes)
-      throws StorageFailure, IOException {
+          @Nullable List<StorageAddress> volumes)
+      throws StorageSystemException, IOException {
     var settings = options.change();
     if (volumes == null
         && settings.schedule() == null
@@ -88,7 +88,7 @@ record PolicyCommands(CliSession session) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");
     }
-    var selected = Objects.requireNonNullElse(volumes, List.<Address>of());
+    var selected = Objects.requireNonNullElse(volumes, List.<StorageAddress>of());
     return print(options, policies(options).change(id, selected, settings, true, options.reason));
   }
 
@@ -96,7 +96,7 @@ record PolicyCommands(CliSession session) {
   int pause(
       @Mixin EditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return print(options, policies(options).pause(id, true, options.reason));
   }
 
@@ -104,7 +104,7 @@ record PolicyCommands(CliSession session) {
   int resume(
       @Mixin EditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return print(options, policies(options).pause(id, false, options.reason));
   }
 
@@ -116,13 +116,13 @@ record PolicyCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return print(
         options, new PolicyService(session.context(options, yes)).remove(id, options.reason));
   }
 
   @Command(name = "list", description = "List policies, with their next run and last result.")
-  void list(@Mixin ConfigurationOptions options) throws StorageFailure, IOException {
+  void list(@Mixin ConfigurationOptions options) throws StorageSystemException, IOException {
     session.printer(options).list(policies(options).list(), COLUMNS);
   }
 
@@ -130,7 +130,7 @@ record PolicyCommands(CliSession session) {
   void show(
       @Mixin ConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     session.printer(options).show(policies(options).details(id));
   }
 
@@ -145,7 +145,7 @@ record PolicyCommands(CliSession session) {
               defaultValue = "5",
               description = "Number of runs per policy (default: 5).")
           int count)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     session.printer(options).list(policies(options).nextRuns(id, count), NEXT);
   }
 
@@ -158,7 +158,7 @@ record PolicyCommands(CliSession session) {
   int run(
       @Mixin RunOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var run = new PolicyRunService(session.context(options)).run(id);
     int exitCode = session.print(options, run.results());
     if (ExitCode.isSuccess(exitCode) && run.selected() == 0) {

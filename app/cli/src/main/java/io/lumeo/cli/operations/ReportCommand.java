@@ -6,7 +6,7 @@ import io.lumeo.cli.Output;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.monitoring.ReportService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ final class ReportCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var selector = SystemSelector.of(directory, file).withHost(null, sudo);
     write(
         new ReportService(session.context(selector, new Output(), false, false))

@@ -7,7 +7,7 @@ import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ record RetentionCommands(CliSession session) {
       @Mixin HostOptions options,
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
           @Nullable String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var context = session.context(options);
     if (id == null && new PolicyService(context).list().isEmpty()) {
       throw new StorageException.NotFound("the configuration has no policies");

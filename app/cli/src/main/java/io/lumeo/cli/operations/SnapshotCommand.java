@@ -5,7 +5,7 @@ import io.lumeo.cli.RunLine;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +24,7 @@ abstract class SnapshotCommand implements Callable<Integer> {
       description =
           "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or a unique snapshot name. 'latest',"
               + " 'yesterday' or a date selects the newest snapshot up to that time.")
-  private Address address = new Address("", "");
+  private StorageAddress address = new StorageAddress("", "");
 
   @Mixin SystemOptions options = new SystemOptions();
 
@@ -37,7 +37,7 @@ abstract class SnapshotCommand implements Callable<Integer> {
     this.session = session;
   }
 
-  Address address() {
+  StorageAddress address() {
     return address;
   }
 

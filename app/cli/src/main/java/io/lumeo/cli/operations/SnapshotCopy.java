@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.CopyReport;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -48,7 +48,7 @@ final class SnapshotCopy extends SnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var report = new BackupService(context(false)).copy(address(), target, name);
     if (report.source() == null) {
       return session.print(options, report.results());

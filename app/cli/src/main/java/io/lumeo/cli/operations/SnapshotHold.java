@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +26,7 @@ final class SnapshotHold extends SnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var snapshots = new SnapshotService(context(false));
     var holder = name == null ? session.environment().author() : name;
     return print(

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.policy.MaintenanceService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -28,7 +28,7 @@ final class SnapshotPrune implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "[SYSTEM:][POLICY]",
       description = "Limit pruning to this system or policy.")
-  private Address address = new Address("", "");
+  private StorageAddress address = new StorageAddress("", "");
 
   @Option(
       names = {"-y", "--yes"},
@@ -40,7 +40,7 @@ final class SnapshotPrune implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException, InterruptedException {
+  public Integer call() throws StorageSystemException, IOException, InterruptedException {
     return session.print(
         options, new MaintenanceService(session.context(options, yes)).prune(address));
   }

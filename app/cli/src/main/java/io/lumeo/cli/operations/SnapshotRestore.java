@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.snapshot.RestoreService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ final class SnapshotRestore extends SnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException, InterruptedException {
+  public Integer call() throws StorageSystemException, IOException, InterruptedException {
     check();
     var restores = new RestoreService(context(yes));
     if (!files.isEmpty()) {

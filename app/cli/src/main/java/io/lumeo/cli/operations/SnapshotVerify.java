@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,7 +38,7 @@ final class SnapshotVerify extends SnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException, InterruptedException {
+  public Integer call() throws StorageSystemException, IOException, InterruptedException {
     return print(
         new SnapshotService(context(false))
             .verify(

@@ -6,7 +6,7 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.Recommendation;
 import io.lumeo.tuning.Study;
 import java.io.IOException;
@@ -44,7 +44,7 @@ record TuneCommands(CliSession session) {
               paramLabel = "SIZE",
               description = "Chunk size to test; repeatable (default: 64K, 256K, 1M).")
           @Nullable List<Size> chunks)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var candidates =
         chunks == null
             ? List.of(64L << 10, 256L << 10, 1L << 20)
@@ -55,7 +55,7 @@ record TuneCommands(CliSession session) {
   @Command(
       name = "snapshot-cost",
       description = "Measure the write overhead of classic and thin snapshots.")
-  void snapshotCost(@Mixin TuneOptions options) throws StorageFailure, IOException {
+  void snapshotCost(@Mixin TuneOptions options) throws StorageSystemException, IOException {
     print(options, tuning(options).snapshotCost());
   }
 
@@ -63,7 +63,7 @@ record TuneCommands(CliSession session) {
       name = "layout",
       description =
           "Compare linear, striped, mirrored and thin volume layouts.")
-  void layout(@Mixin TuneOptions options) throws StorageFailure, IOException {
+  void layout(@Mixin TuneOptions options) throws StorageSystemException, IOException {
     print(options, tuning(options).layout());
   }
 

@@ -18,8 +18,8 @@ import io.lumeo.pools.PoolAction.Snapshot;
 import io.lumeo.pools.PoolAction.Snapshots;
 import io.lumeo.pools.PoolAction.Trim;
 import io.lumeo.pools.PoolCommandFormatter;
-import io.lumeo.storage.naming.FlatNamespace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,7 +58,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
               ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
               : List.of();
       case RemoveMade a -> deleteWords(a.snapshot(), a.name());
-      case Delete a when OwnTags.isInTrash(a.tags()) ->
+      case Delete a when VolumeTags.isInTrash(a.tags()) ->
           List.of("trash", "purge", a.name(), "--yes");
       case Delete a -> deleteWords(a.snapshot(), a.name());
       case Resize a when a.sizeBytes() < a.fromBytes() ->
@@ -84,7 +84,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
     var tags = new TreeSet<>(snapshots.getFirst().tags());
     for (var snapshot : snapshots) {
       words.addAll(
-          List.of(snapshot.origin(), FlatNamespace.nameOf(snapshot.name(), snapshot.tags())));
+          List.of(snapshot.origin(), SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags())));
       tags.retainAll(snapshot.tags());
     }
     return tagged(tags, words);
@@ -120,7 +120,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
   private static List<String> tagged(Collection<String> tags, List<String> words) {
     var all = new ArrayList<>(words);
     // The command adds Lumeo's own tags by itself, and refuses them from a person.
-    new TreeSet<>(OwnTags.without(tags)).forEach(tag -> option(all, "--tag", tag));
+    new TreeSet<>(VolumeTags.withoutReserved(tags)).forEach(tag -> option(all, "--tag", tag));
     return all;
   }
 }

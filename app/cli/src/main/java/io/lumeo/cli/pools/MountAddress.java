@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -15,7 +15,7 @@ final class MountAddress {
       paramLabel = "NAME",
       description =
           "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster.")
-  Address address = new Address("", "");
+  StorageAddress address = new StorageAddress("", "");
 
   @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
   @Nullable Path configuration;

@@ -3,8 +3,8 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestroyOptions;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +38,8 @@ final class PoolMessage implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var pools = new PoolService(session.context(options));
-    return session.print(options, pools.sendMessage(new Address("", ""), String.join(" ", words)));
+    return session.print(options, pools.sendMessage(new StorageAddress("", ""), String.join(" ", words)));
   }
 }

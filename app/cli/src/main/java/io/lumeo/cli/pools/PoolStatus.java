@@ -2,7 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -22,7 +22,7 @@ final class PoolStatus implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var status = options.service(session, false, false).status();
     options.output.to(session.console()).done(status.statusLine(), status);
     return ExitCode.OK.code();

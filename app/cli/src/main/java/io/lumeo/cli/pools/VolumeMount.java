@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.service.mount.MountService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -63,7 +63,7 @@ final class VolumeMount implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);

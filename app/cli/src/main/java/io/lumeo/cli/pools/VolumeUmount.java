@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.mount.MountService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,7 +26,7 @@ final class VolumeUmount implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, false);

@@ -5,8 +5,8 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Tags;
 import io.lumeo.service.volume.NewClone;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,7 +26,7 @@ final class CloneCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "ORIGIN",
       description = "The address of a snapshot or volume.")
-  private Address origin = new Address("", "");
+  private StorageAddress origin = new StorageAddress("", "");
 
   @Parameters(
       index = "1",
@@ -45,7 +45,7 @@ final class CloneCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException {
+  public Integer call() throws StorageSystemException, IOException {
     var wanted = new NewClone(origin, name, !inactive, tags.list(), null, driverOptions.values());
     return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }

@@ -5,7 +5,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestroyOptions;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ final class DeleteOptions extends DestroyOptions {
   private @Nullable Duration keepFor;
 
   /// Deletes the volumes, provided that all of them exist. Returns the exit code.
-  int delete(CliSession session, List<VolumeLookup> refs) throws StorageFailure, IOException {
+  int delete(CliSession session, List<VolumeLookup> refs) throws StorageSystemException, IOException {
     if (now && keepFor != null) {
       throw new StorageException.InvalidArgument("specify either --now or --keep-for");
     }

@@ -3,15 +3,15 @@ package io.lumeo.cli.storage;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.SpaceExplanation.DiskLoss;
-import io.lumeo.storage.SpaceExplanation.Effect;
-import io.lumeo.storage.SpaceExplanation.Part;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.SpaceUsageExplanation.DiskLossImpact;
+import io.lumeo.storage.SpaceUsageExplanation.ActionEffect;
+import io.lumeo.storage.SpaceUsageExplanation.ExtentGroup;
 import java.util.List;
 import java.util.Optional;
 
-/// Formats a [SpaceExplanation] as text.
-record ExplanationText(SpaceExplanation volume, Printer printer) {
+/// Formats a [SpaceUsageExplanation] as text.
+record ExplanationText(SpaceUsageExplanation volume, Printer printer) {
   void print() {
     printer.line(
         "%s has a size of %s, holds about %s, and uses %s: %s unique and %s shared."
@@ -31,8 +31,8 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
     table(
         volume.parts(),
         List.of(
-            Column.number("EXTENTS", Part::extents),
-            Column.number("REPLICAS", Part::replicas),
+            Column.number("EXTENTS", ExtentGroup::extents),
+            Column.number("REPLICAS", ExtentGroup::replicas),
             Column.number("REPLICAS HOLD", part -> HumanFormat.bytes(part.heldBytes())),
             Column.number("COST", part -> HumanFormat.bytes(part.costBytes())),
             Column.text("REASON", ExplanationText::because)));
@@ -40,10 +40,10 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
         volume.effects(),
         List.of(
             Column.text("ACTION", ExplanationText::action),
-            Column.number("IMMEDIATELY", effect -> signed(effect.atOnceBytes())),
-            Column.number("EVENTUALLY", effect -> signed(effect.settledBytes())),
+            Column.number("IMMEDIATELY", effect -> signed(effect.immediateBytes())),
+            Column.number("EVENTUALLY", effect -> signed(effect.eventualBytes())),
             Column.number("ON FIRST WRITES", effect -> signed(effect.firstWriteBytes())),
-            Column.text("REFUSED", Effect::refusal)));
+            Column.text("REFUSED", ActionEffect::refusal)));
     if (volume.parts().stream().anyMatch(part -> !part.thin())) {
       printer.line("");
       volume.effects().forEach(effect -> reason(effect).ifPresent(printer::line));
@@ -52,7 +52,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
         volume.diskLosses(),
         List.of(
             Column.text("IF THIS DISK FAILS", loss -> loss.node() + "/" + loss.disk()),
-            Column.number("EXTENTS THERE", DiskLoss::extents),
+            Column.number("EXTENTS THERE", DiskLossImpact::extents),
             Column.number("CAPACITY LEFT", loss -> HumanFormat.bytes(loss.remainingBytes())),
             Column.text("THEN", ExplanationText::consequence)));
   }
@@ -65,7 +65,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
   }
 
   /// Where reservations make a figure surprising.
-  private Optional<String> reason(Effect effect) {
+  private Optional<String> reason(ActionEffect effect) {
     return switch (effect.action()) {
       case SNAPSHOT, THIN_CLONE -> Optional.empty();
       case THICK_CLONE ->
@@ -73,7 +73,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
               "A thick clone shares the existing reservation. It reserves each extent at"
                   + " the first write, from the repair reserve if necessary.");
       case DELETE ->
-          Optional.of(-effect.settledBytes() - volume.uniqueBytes())
+          Optional.of(-effect.eventualBytes() - volume.uniqueBytes())
               .filter(bytes -> bytes > 0)
               .map(bytes ->
                   ("Deleting it frees %s of shared space: those extents remain, but are no"
@@ -82,12 +82,12 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
     };
   }
 
-  private static String because(Part part) {
+  private static String because(ExtentGroup part) {
     return (part.thin() ? "thin: uses only written space" : "thick: fully reserved")
         + (part.shared() ? "; shared with a snapshot or clone" : "; not shared");
   }
 
-  private static String action(Effect effect) {
+  private static String action(ActionEffect effect) {
     return switch (effect.action()) {
       case SNAPSHOT -> "take a snapshot";
       case THIN_CLONE -> "create a thin clone";
@@ -100,7 +100,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
     return (bytes > 0 ? "+" : "") + HumanFormat.bytes(bytes);
   }
 
-  private static String consequence(DiskLoss loss) {
+  private static String consequence(DiskLossImpact loss) {
     if (loss.onlyReplicas() > 0) {
       return "DATA IS LOST: up to %d extents have no other replica".formatted(loss.onlyReplicas());
     }

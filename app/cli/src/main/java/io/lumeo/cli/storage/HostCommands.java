@@ -10,15 +10,15 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.UsageLine;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ final class HostCommands {
               names = {"-d", "--devices"},
               description = "Include physical devices.")
           boolean devices)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var host =
         new InventoryService(session.context(options))
             .host(system == null ? "" : system.replaceFirst(":$", ""));
@@ -130,14 +130,14 @@ final class HostCommands {
   }
 
   private static @Nullable String selfExtension(Pool pool) {
-    var rule = pool.selfExtension();
+    var rule = pool.autoExtend();
     return rule == null
         ? null
         : "%d%% by %d%%%s"
             .formatted(
                 rule.thresholdPercent(),
                 rule.stepPercent(),
-                rule.watched() ? "" : ", but not monitored");
+                rule.monitored() ? "" : ", but not monitored");
   }
 
   private static List<Column<Volume>> volumeColumns(Inventory found) {
@@ -149,7 +149,7 @@ final class HostCommands {
         Column.text("ORIGIN", volume -> origin(found, volume)),
         Column.text("CONTENT", HostCommands::content),
         Column.text("STATE", HostCommands::state),
-        Column.text("TAGS", volume -> String.join(",", OwnTags.forPeople(volume.tags()))),
+        Column.text("TAGS", volume -> String.join(",", VolumeTags.forDisplay(volume.tags()))),
         Column.text("CREATED", Volume::createdAt).ifWide(),
         Column.text("UUID", Volume::uuid).ifWide());
   }
@@ -169,7 +169,7 @@ final class HostCommands {
     if (fileSystem.isLocked()) {
       return "encrypted, locked";
     }
-    var type = fileSystem.type().equals(FileSystem.ENCRYPTED) ? "nothing" : fileSystem.type();
+    var type = fileSystem.type().equals(FileSystemInfo.ENCRYPTED) ? "nothing" : fileSystem.type();
     var encrypted = fileSystem.isEncrypted() ? ", encrypted" : "";
     var place = fileSystem.mountPoint() == null ? "" : " at " + fileSystem.mountPoint();
     var usage = fileSystem.usage() == null ? "" : ", %s%%".formatted(percent(fileSystem.usage()));
@@ -198,7 +198,7 @@ final class HostCommands {
   }
 
   /// The system's own messages about unhealthy objects.
-  private static List<String> complaints(Inventory found, CommandTarget commands) {
+  private static List<String> complaints(Inventory found, RemedyTarget commands) {
     var lines = new ArrayList<String>();
     found.pools().forEach(pool -> complain(lines, pool.health(), commands));
     found.volumes().forEach(volume -> complain(lines, volume.health(), commands));
@@ -206,7 +206,7 @@ final class HostCommands {
     return lines;
   }
 
-  private static void complain(List<String> lines, Health health, CommandTarget commands) {
+  private static void complain(List<String> lines, HealthStatus health, RemedyTarget commands) {
     if (!health.isOk() && !health.message().isEmpty()) {
       lines.add("%s: %s".formatted(JsonRecordMapper.enumName(health.state()), commands.reasonOf(health)));
     }
@@ -224,17 +224,17 @@ final class HostCommands {
               paramLabel = "NAME",
               description = "Only this pool, volume or snapshot.")
           @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     session
         .printer(options)
         .list(new InventoryService(session.context(options)).usage(name), USAGE);
   }
 
-  private static @Nullable String size(@Nullable Usage usage) {
+  private static @Nullable String size(@Nullable SpaceUsage usage) {
     return usage == null ? null : Size.human(usage.sizeBytes());
   }
 
-  private static @Nullable String used(@Nullable Usage usage) {
+  private static @Nullable String used(@Nullable SpaceUsage usage) {
     return usage == null ? null : Size.human(usage.usedBytes());
   }
 }

@@ -7,7 +7,7 @@ import io.lumeo.cli.PlanText;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.change.PlanService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -43,7 +43,7 @@ final class PlanCommands {
         "List interrupted plans.",
         "Plans that are still running are also listed."
       })
-  void list(@Mixin SystemOptions options) throws StorageFailure, IOException {
+  void list(@Mixin SystemOptions options) throws StorageSystemException, IOException {
     session.printer(options).list(new PlanService(session.context(options)).list(""), COLUMNS);
   }
 
@@ -51,7 +51,7 @@ final class PlanCommands {
   void show(
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var plan = new PlanService(session.context(options)).show("", id);
     var printer = session.printer(options);
     printer.document(
@@ -73,7 +73,7 @@ final class PlanCommands {
   int finish(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return end(options, id, false);
   }
 
@@ -86,12 +86,12 @@ final class PlanCommands {
   int undo(
       @Mixin DestroyOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return end(options, id, true);
   }
 
   private int end(ChangeOptions options, String id, boolean undo)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.print(options, new PlanService(session.context(options)).settle("", id, undo));
   }
 }

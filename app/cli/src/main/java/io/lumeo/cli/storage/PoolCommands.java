@@ -10,8 +10,8 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,8 +65,8 @@ final class PoolCommands {
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Only this SYSTEM: or pool.")
-          @Nullable Address address)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
     var pools = new InventoryService(session.context(options)).pools(address);
     if (!pools.hasPool()) {
       session.sayHowToBegin(options);
@@ -78,8 +78,8 @@ final class PoolCommands {
   void show(
       @Mixin SystemOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
-          @Nullable Address address)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
     var inventory = new InventoryService(session.context(options));
     session.printer(options).show(inventory.pool(StorageCommands.orDefault(address)));
   }
@@ -91,7 +91,7 @@ final class PoolCommands {
   int extend(
       @Mixin ChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
-          @Nullable Address address,
+          @Nullable StorageAddress address,
       @Option(
               names = "--data-size",
               paramLabel = "SIZE",
@@ -103,7 +103,7 @@ final class PoolCommands {
               paramLabel = "SIZE",
               description = "New metadata size, or +SIZE to add. Also --metadata SIZE.")
           @Nullable SizeChange metadata)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (data == null && metadata == null) {
       throw new StorageException.InvalidArgument(
           "nothing to extend; give --data or --metadata, for example --data +10G");
@@ -147,7 +147,7 @@ final class PoolCommands {
   int set(
       @Mixin ChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
-          @Nullable Address address,
+          @Nullable StorageAddress address,
       @Mixin PoolSettings settings,
       @Option(
               names = "--auto-extend-at",
@@ -160,7 +160,7 @@ final class PoolCommands {
               defaultValue = "20",
               description = "Extension as a percentage of the current size (default: 20).")
           int step)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (threshold == null && settings.toString().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "nothing to set; see 'lumeo pool set --help' for the settings");

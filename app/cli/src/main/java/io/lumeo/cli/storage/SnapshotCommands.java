@@ -14,9 +14,9 @@ import io.lumeo.service.snapshot.Rollback;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.ChangedExtent;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ final class SnapshotCommands {
               arity = "1..*",
               description =
                   "Volume address and snapshot name. The default name is a timestamp.")
-          List<Address> words,
+          List<StorageAddress> words,
       @Option(
               names = "--store",
               paramLabel = "SIZE|PERCENT",
@@ -75,7 +75,7 @@ final class SnapshotCommands {
                   "Create a writable snapshot, if supported. It cannot be copied.")
           boolean writable,
       @Mixin Tags tags)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var wanted =
         wanted(words).stream()
             .map(one ->
@@ -87,9 +87,9 @@ final class SnapshotCommands {
   }
 
   /// @param name null for one with the time
-  private record Wanted(Address origin, @Nullable String name) {}
+  private record Wanted(StorageAddress origin, @Nullable String name) {}
 
-  private static List<Wanted> wanted(List<Address> words) throws StorageException {
+  private static List<Wanted> wanted(List<StorageAddress> words) throws StorageException {
     var wanted = new ArrayList<Wanted>();
     for (var rest = words.iterator(); rest.hasNext(); ) {
       var word = rest.next();
@@ -99,7 +99,7 @@ final class SnapshotCommands {
             "'%s' and '%s' name different systems; take their snapshots one by one"
                 .formatted(words.getFirst(), word));
       } else if (at >= 0) {
-        var origin = new Address(word.system(), word.path().substring(0, at));
+        var origin = new StorageAddress(word.system(), word.path().substring(0, at));
         wanted.add(new Wanted(origin, word.path().substring(at + 1)));
       } else if (rest.hasNext() || words.size() == 1) {
         wanted.add(new Wanted(word, rest.hasNext() ? rest.next().toString() : null));
@@ -123,8 +123,8 @@ final class SnapshotCommands {
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Show only this SYSTEM:, pool or volume.")
-          @Nullable Address address)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
     new VolumeListing(session, options)
         .print(address, options.exact, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
@@ -134,8 +134,8 @@ final class SnapshotCommands {
       description = "Show the details of a snapshot, including its exclusive space.")
   void show(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address)
+      throws StorageSystemException, IOException {
     new VolumeListing(session, options).show(VolumeLookup.snapshot(address));
   }
 
@@ -147,13 +147,13 @@ final class SnapshotCommands {
       })
   void changes(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address,
       @Option(
               names = "--since",
               paramLabel = "OLDER",
               description = "Base snapshot (default: list all mapped ranges).")
-          @Nullable Address since)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress since)
+      throws StorageSystemException, IOException {
     requireSameSystem(address, since);
     var changes =
         new SnapshotService(session.context(options))
@@ -162,7 +162,7 @@ final class SnapshotCommands {
   }
 
   /// The second address is looked up on the system of the first, where a namesake may be.
-  private static void requireSameSystem(Address first, @Nullable Address second)
+  private static void requireSameSystem(StorageAddress first, @Nullable StorageAddress second)
       throws StorageException {
     if (second != null && !second.system().isEmpty() && !second.system().equals(first.system())) {
       throw new StorageException.InvalidArgument(
@@ -174,9 +174,9 @@ final class SnapshotCommands {
   @Command(name = "rename", description = "Rename a snapshot.")
   int rename(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var volumes = new VolumeService(session.context(options));
     return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName));
   }
@@ -194,13 +194,13 @@ final class SnapshotCommands {
       @Parameters(
               paramLabel = "VOLUME@SNAPSHOT",
               description = "The snapshot; with --to, the volume.")
-          Address address,
+          StorageAddress address,
       @Option(
               names = "--to",
               paramLabel = "SNAPSHOT",
               description =
                   "Snapshot of the volume or, if supported, of a related volume.")
-          @Nullable Address to,
+          @Nullable StorageAddress to,
       @Option(
               names = "--safety",
               paramLabel = "NAME",
@@ -213,25 +213,25 @@ final class SnapshotCommands {
           boolean noSafety,
       @Option(names = "--consume", description = "Consume the snapshot, as an LVM merge does.")
           boolean consume)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     requireSameSystem(address, to);
     if (noSafety && safetyName != null) {
       throw new StorageException.InvalidArgument("specify either --safety or --no-safety");
     }
     var wanted =
         new Rollback(
-            to == null ? address : new Address(address.system(), to.path()),
+            to == null ? address : new StorageAddress(address.system(), to.path()),
             to == null ? null : address.path(),
             consume ? false : null,
             !noSafety,
             safetyName);
     try {
       return session.print(options, new SnapshotService(session.context(options)).rollBack(wanted));
-    } catch (StorageFailure.OutOfSpace full) {
+    } catch (StorageSystemException.OutOfSpace full) {
       if (noSafety) {
         throw full;
       }
-      throw new StorageFailure.OutOfSpace(
+      throw new StorageSystemException.OutOfSpace(
           "%s; or roll back with --no-safety, which discards the current content"
               .formatted(full.getMessage()),
           full.missingBytes());
@@ -250,8 +250,8 @@ final class SnapshotCommands {
               paramLabel = "SNAPSHOT",
               arity = "1..*",
               description = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.")
-          List<Address> addresses)
-      throws StorageFailure, IOException {
+          List<StorageAddress> addresses)
+      throws StorageSystemException, IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::snapshot).toList());
   }
 }

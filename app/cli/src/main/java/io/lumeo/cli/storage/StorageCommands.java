@@ -2,8 +2,8 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -45,12 +45,12 @@ public final class StorageCommands {
   }
 
   /// How full something is, as a table shows it: `81.3`.
-  static @Nullable String percent(@Nullable Usage usage) {
+  static @Nullable String percent(@Nullable SpaceUsage usage) {
     return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
   }
 
   /// The default system, if no address was given.
-  static Address orDefault(@Nullable Address address) {
-    return address == null ? new Address("", "") : address;
+  static StorageAddress orDefault(@Nullable StorageAddress address) {
+    return address == null ? new StorageAddress("", "") : address;
   }
 }

@@ -6,8 +6,8 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +38,8 @@ final class TrashCommands {
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Only this SYSTEM: or pool.")
-          @Nullable Address address)
-      throws StorageFailure, IOException {
+          @Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
     new VolumeListing(session, options).printTrash(address, options.exact);
   }
 
@@ -48,8 +48,8 @@ final class TrashCommands {
       description = "Restore a volume or snapshot under its original name.")
   int restore(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "NAME", description = NAME) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "NAME", description = NAME) StorageAddress address)
+      throws StorageSystemException, IOException {
     return session.print(options, new TrashService(session.context(options)).restore(address));
   }
 
@@ -60,13 +60,13 @@ final class TrashCommands {
   int purge(
       @Mixin DestroyOptions options,
       @Parameters(arity = "0..1", paramLabel = "NAME", description = NAME)
-          @Nullable Address address,
+          @Nullable StorageAddress address,
       @Option(
               names = "--all",
               description =
                   "Empty the trash of the default system, or of the given SYSTEM:.")
           boolean all)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();
     if (all != path.isEmpty()) {
       throw new StorageException.InvalidArgument("specify either a name or --all");

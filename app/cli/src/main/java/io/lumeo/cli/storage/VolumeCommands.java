@@ -14,8 +14,8 @@ import io.lumeo.service.volume.Resize;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class VolumeCommands {
               paramLabel = "NAME",
               description =
                   "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
-          Address address,
+          StorageAddress address,
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
@@ -71,7 +71,7 @@ final class VolumeCommands {
                   "Read-only file or device that supplies the unwritten blocks.")
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var size = oneSize(sizeArgument, sizeOption);
     if (size == null) {
       throw new StorageException.InvalidArgument(
@@ -82,7 +82,7 @@ final class VolumeCommands {
     var name = address.path().substring(slash + 1);
     var wanted =
         new NewVolume(
-            new Address(address.system(), pool),
+            new StorageAddress(address.system(), pool),
             name,
             size.bytes(),
             tags.list(),
@@ -127,12 +127,12 @@ final class VolumeCommands {
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Only this SYSTEM:, pool or volume.")
-          @Nullable Address address,
+          @Nullable StorageAddress address,
       @Option(
               names = {"-a", "--all"},
               description = "List the snapshots too.")
           boolean all)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     new VolumeListing(session, options)
         .print(
             address,
@@ -145,8 +145,8 @@ final class VolumeCommands {
       description = "Show the details of a volume, including its exclusive space.")
   void show(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      throws StorageSystemException, IOException {
     new VolumeListing(session, options).show(VolumeLookup.bySyntax(address));
   }
 
@@ -158,8 +158,8 @@ final class VolumeCommands {
       })
   void explain(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      throws StorageSystemException, IOException {
     var explanation =
         new VolumeService(session.context(options)).explain(VolumeLookup.any(address));
     var printer = session.printer(options);
@@ -172,8 +172,8 @@ final class VolumeCommands {
           "Print a volume's address, with QEMU and libvirt settings.")
   void export(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      throws StorageSystemException, IOException {
     var export = new InventoryService(session.context(options)).export(address);
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
@@ -185,14 +185,14 @@ final class VolumeCommands {
           "Change the tags or quota of a volume or snapshot.")
   int set(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
       @Mixin TagChange tags,
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
               description = "Maximum pool space that the volume may use; 0 for no limit.")
           @Nullable Size quota)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (tags.isEmpty() && quota == null) {
       throw new StorageException.InvalidArgument(
           "specify --tag, --add-tag, --remove-tag or --quota");
@@ -235,10 +235,10 @@ final class VolumeCommands {
   @Command(name = "rename", description = "Rename a volume.")
   int rename(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
           String newName)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return session.print(options, volumes(options).rename(VolumeLookup.bySyntax(address), newName));
   }
 
@@ -251,7 +251,7 @@ final class VolumeCommands {
       })
   int resize(
       @Mixin DestroyOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
@@ -267,7 +267,7 @@ final class VolumeCommands {
           boolean volumeOnly,
       @Option(names = "--no-shrink", description = "Refuse to shrink the volume.")
           boolean noShrink)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var wanted =
         new Resize(
             oneSize(sizeArgument, sizeOption),
@@ -286,8 +286,8 @@ final class VolumeCommands {
   int delete(
       @Mixin DeleteOptions options,
       @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommands.VOLUME)
-          List<Address> addresses)
-      throws StorageFailure, IOException {
+          List<StorageAddress> addresses)
+      throws StorageSystemException, IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());
   }
 
@@ -297,8 +297,8 @@ final class VolumeCommands {
           "Return a volume's unused or zeroed blocks to the pool.")
   int trim(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
-      throws StorageFailure, IOException {
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      throws StorageSystemException, IOException {
     return session.print(options, volumes(options).trim(VolumeLookup.any(address)));
   }
 

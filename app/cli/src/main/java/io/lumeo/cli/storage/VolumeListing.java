@@ -9,11 +9,11 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.inventory.VolumeRow;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,9 +45,9 @@ final class VolumeListing {
   }
 
   /// Prints the volumes or snapshots that `filter` accepts.
-  void print(@Nullable Address address, boolean exact, Predicate<Volume> filter)
-      throws StorageFailure, IOException {
-    var listed = list(address, exact, filter.and(volume -> !NameResolver.isTrashed(volume)));
+  void print(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
+    var listed = list(address, exact, filter.and(volume -> !VolumeNameResolver.isTrashed(volume)));
     var rows = listed.volumes().rows();
     var printer = session.printer(options);
     if (rows.isEmpty() && listed.snapshotCount() > 0 && options.output().isForPeople()) {
@@ -69,18 +69,18 @@ final class VolumeListing {
     }
   }
 
-  void printTrash(@Nullable Address address, boolean exact) throws StorageFailure, IOException {
+  void printTrash(@Nullable StorageAddress address, boolean exact) throws StorageSystemException, IOException {
     var columns =
         columns(
             Column.text("UNTIL", VolumeRow::until),
             Column.text("IN THE TRASH AS", VolumeRow::name).ifWide());
     session
         .printer(options)
-        .list(list(address, exact, NameResolver::isTrashed).volumes().rows(), columns);
+        .list(list(address, exact, VolumeNameResolver::isTrashed).volumes().rows(), columns);
   }
 
   /// Prints all of one volume, counted now.
-  void show(VolumeLookup ref) throws StorageFailure, IOException {
+  void show(VolumeLookup ref) throws StorageSystemException, IOException {
     session
         .printer(options)
         .show(new VolumeLister(session.context(options)).show(ref, this::shown));
@@ -116,7 +116,7 @@ final class VolumeListing {
   }
 
   private List<String> shown(List<String> tags) {
-    return options.output().isForPeople() ? OwnTags.forPeople(tags) : tags;
+    return options.output().isForPeople() ? VolumeTags.forDisplay(tags) : tags;
   }
 
   private @Nullable String size(@Nullable Long bytes) {
@@ -128,8 +128,8 @@ final class VolumeListing {
   }
 
   private VolumeLister.Result list(
-      @Nullable Address address, boolean exact, Predicate<Volume> filter)
-      throws StorageFailure, IOException {
+      @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
     var listed = new VolumeLister(session.context(options)).list(address, exact, filter);
     now = listed.takenAt();
     if (!listed.volumes().hasPool()) {

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -66,7 +66,7 @@ class CopyVerificationTest {
   @Test
   void anIncompleteCopyCanOnlyBeListedAndDeleted() throws IOException {
     try (var volumes = ThinVolumeManager.open(PoolFiles.in(backup), null)) {
-      volumes.createVolume("half", 4 << 20, Set.of(OwnTags.arriving(null)), null, null);
+      volumes.createVolume("half", 4 << 20, Set.of(VolumeTags.incompleteCopy(null)), null, null);
     }
     var there = " --dir " + backup;
 

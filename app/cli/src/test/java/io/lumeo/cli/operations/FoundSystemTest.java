@@ -6,10 +6,10 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.FakeDriver;
 import java.io.IOException;
@@ -44,16 +44,16 @@ class FoundSystemTest {
     }
 
     @Override
-    public boolean isThatOfThisHost(Map<String, String> options) {
+    public boolean matchesLocalSystem(Map<String, String> options) {
       return !options.containsKey("room");
     }
 
     @Override
     public StorageSystem open(
         String name, Map<String, String> options, Path state, InstantSource clock) {
-      return new ForwardingSystem(new FakeDriver().open(name, options, state, clock)) {
+      return new ForwardingStorageSystem(new FakeDriver().open(name, options, state, clock)) {
         @Override
-        public Inventory outline() throws StorageFailure {
+        public Inventory basicInventory() throws StorageSystemException {
           var all = inventory();
           var unknown = Collections.<String, Object>singletonMap("data", null);
           var bare = all.volumes().stream().map(it -> JsonRecordMapper.with(it, unknown)).toList();

@@ -9,7 +9,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -160,7 +160,7 @@ class MigrationCommandsTest {
     assertThat(stepwise(start)).contains("moves to %s/new:photos: 1 MiB".formatted(directory));
     assertThat(lumeo.ok("snapshot list %s/new: --output json".formatted(directory)))
         .as("what keeps an agent of the target from taking the copies for its own")
-        .contains(OwnTags.installation(""));
+        .contains(VolumeTags.installation(""));
     write("old", 1, 2);
     assertThat(stepwise(start)).contains("1 MiB transferred");
 

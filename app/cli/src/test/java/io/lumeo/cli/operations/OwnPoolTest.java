@@ -14,7 +14,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.LocalOperations;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -350,7 +350,7 @@ class OwnPoolTest {
   private HostSetup open(HostSettings settings, Path state) {
     try {
       return new ConfiguredHosts(lumeo.surroundings()).setup(settings, state, false);
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       throw new AssertionError(e);
     }
   }

@@ -7,7 +7,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemLocator;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,12 +37,12 @@ class SystemLocatorIT {
         lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words).selector());
   }
 
-  private String nameOf(String system, String... words) throws StorageFailure, IOException {
+  private String nameOf(String system, String... words) throws StorageSystemException, IOException {
     return locator(words).locate(system).configured().setup().name();
   }
 
   @Test
-  void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageFailure, IOException {
+  void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageSystemException, IOException {
     lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 

@@ -6,7 +6,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemLocator;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class SystemLocatorTest {
         lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words).selector());
   }
 
-  private String nameOf(String system, String... words) throws StorageFailure, IOException {
+  private String nameOf(String system, String... words) throws StorageSystemException, IOException {
     return locator(words).locate(system).configured().setup().name();
   }
 
@@ -53,7 +53,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void aSystemIsANameAnSshHostLocalOrADirectory() throws StorageFailure, IOException {
+  void aSystemIsANameAnSshHostLocalOrADirectory() throws StorageSystemException, IOException {
     configure();
     assertThat(nameOf("")).isEqualTo(nameOf("local")).isEqualTo("here");
     assertThat(nameOf("db1")).isEqualTo(nameOf("", "--host", "database")).isEqualTo("database");
@@ -72,7 +72,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void allSystemsAreListedOnceWithPrefixesThatLeadBack() throws StorageFailure, IOException {
+  void allSystemsAreListedOnceWithPrefixesThatLeadBack() throws StorageSystemException, IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add))
@@ -91,7 +91,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory() throws StorageFailure, IOException {
+  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory() throws StorageSystemException, IOException {
     Files.delete(pool.resolve("state")); // the command that made the volume has left it empty
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());

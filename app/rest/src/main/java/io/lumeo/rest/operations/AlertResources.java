@@ -18,7 +18,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.SilenceRequest;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -156,7 +156,7 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
   /// @param runs the policy's results; empty for a change
   public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
 
-  private ApiResponse applyRemedy(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse applyRemedy(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var alert = monitoring.alert(call.pathParam("alert"));
     var system = alert.system();
     if (!call.caller().canAccess(List.of("systems", system))) {

@@ -11,7 +11,7 @@ import io.lumeo.service.ProgressScope;
 import io.lumeo.service.Requester;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,7 +41,7 @@ public record CallRequester(RequestContext call, boolean dryRun, Optional<Long> 
 
   /// A rollback reads the snapshot and may delete it, and the path names only the volume.
   @Override
-  public void requireAccess(Address address) throws StorageException {
+  public void requireAccess(StorageAddress address) throws StorageException {
     var snapshot = address.path();
     var caller = call.caller();
     if (!caller.canAccess(List.of("systems", call.pathParam("system"), "snapshots", snapshot))) {

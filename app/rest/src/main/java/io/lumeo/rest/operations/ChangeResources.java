@@ -32,9 +32,9 @@ import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.StoreSize;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,7 +67,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private static final long MOST_HOURS = 10 * 8760;
 
   private interface Action {
-    ChangeReport apply(ServiceContext context, RequestContext call) throws StorageFailure, IOException;
+    ChangeReport apply(ServiceContext context, RequestContext call) throws StorageSystemException, IOException;
   }
 
   @Override
@@ -154,7 +154,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private ChangeReport volume(ServiceContext context, RequestContext call)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var wanted = call.body(VolumeRequest.class);
     var tags = tags(wanted.tags());
     if (wanted.origin() != null) {
@@ -190,10 +190,10 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 wanted.optionsAsText()));
   }
 
-  private static Pool onlyPool(Inventory inventory) throws StorageFailure {
+  private static Pool onlyPool(Inventory inventory) throws StorageSystemException {
     var pools = inventory.pools();
     if (pools.size() != 1) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "%s has %d pools; set 'pool' to one of: %s"
               .formatted(
                   inventory.system(),
@@ -204,10 +204,10 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// Policies and holds depend on Lumeo's reserved tags, so requests cannot set them.
-  private static SortedSet<String> tags(Collection<String> wanted) throws StorageFailure {
+  private static SortedSet<String> tags(Collection<String> wanted) throws StorageSystemException {
     for (var tag : wanted) {
-      if (OwnTags.isRecord(tag)) {
-        throw new StorageFailure.InvalidArgument(
+      if (VolumeTags.isInternal(tag)) {
+        throw new StorageSystemException.InvalidArgument(
             "tag %s is reserved; choose one that does not start with 'lumeo.'"
                 .formatted(HumanFormat.sanitize(tag)));
       }
@@ -216,7 +216,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private ChangeReport snapshots(ServiceContext context, RequestContext call)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var tree = Json.read(call.body().bytes());
     var snapshots = new ArrayList<NewSnapshot>();
     for (var wanted :
@@ -233,7 +233,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
               tags(wanted.tags())));
     }
     if (snapshots.isEmpty()) {
-      throw new StorageFailure.InvalidArgument("the array is empty; specify at least one snapshot");
+      throw new StorageSystemException.InvalidArgument("the array is empty; specify at least one snapshot");
     }
     return new SnapshotService(context).create(call.pathParam("system"), snapshots);
   }
@@ -246,7 +246,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private ChangeReport update(ServiceContext context, RequestContext call)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var volumes = new VolumeService(context);
     var wanted = call.body(VolumeChange.class);
     if (wanted.name() != null) {
@@ -264,7 +264,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private ChangeReport delete(ServiceContext context, RequestContext call)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var trash = new TrashService(context);
     var hours = call.number(KEEP_HOURS);
     if (call.flag(NOW)) {
@@ -283,7 +283,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private ChangeReport rollBack(ServiceContext context, RequestContext call)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var wanted = call.body(RestoreRequest.class);
     return new SnapshotService(context)
         .rollBack(
@@ -295,7 +295,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 null));
   }
 
-  private static Address pool(RequestContext call) {
+  private static StorageAddress pool(RequestContext call) {
     return address(call, call.pathParam("pool"));
   }
 }

@@ -16,7 +16,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +91,7 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
         .produces(BodyType.one(ScrubView.class));
   }
 
-  private ApiResponse change(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse change(RequestContext call) throws StorageSystemException, IOException {
     var cluster = cluster(call);
     var wanted = call.body(ClusterChange.class);
     if (wanted.repairBytesPerSecond() != null) {
@@ -103,17 +103,17 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
     return ApiResponse.ok(cluster.status());
   }
 
-  private ApiResponse scan(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse scan(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(cluster(call).scan());
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
     cluster(call).remove(call.pathParam("node"));
 
     return ApiResponse.noContent();
   }
 
-  private ClusterService cluster(RequestContext call) throws StorageFailure, IOException {
+  private ClusterService cluster(RequestContext call) throws StorageSystemException, IOException {
     return new ClusterService(
         ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system")));
   }

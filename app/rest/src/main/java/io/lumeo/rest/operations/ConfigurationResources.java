@@ -12,7 +12,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.ConfigurationService.ConfigurationView;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -97,12 +97,12 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
     return Integer.parseInt(text);
   }
 
-  private ApiResponse version(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse version(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(service(call).version(number(call)));
   }
 
   /// Compares with the previous version by default.
-  private ApiResponse diff(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse diff(RequestContext call) throws StorageSystemException, IOException {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
@@ -112,13 +112,13 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
     return ApiResponse.ok(new DiffView(first, to, service(call).diff(first, to)));
   }
 
-  private ApiResponse rollBack(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse rollBack(RequestContext call) throws StorageSystemException, IOException {
     var service = service(call);
     var active = service.rollBack(number(call), "roll back to version " + number(call));
     return ApiResponse.ok(service.version(active.orElseThrow().number()));
   }
 
-  private ApiResponse versions(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse versions(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(service(call).versions().stream().map(VersionView::of).toList());
   }
 

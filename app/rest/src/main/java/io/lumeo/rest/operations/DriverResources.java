@@ -16,9 +16,9 @@ import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -79,26 +79,26 @@ final class DriverResources implements ResourceGroup {
   private ApiRoute change(String verb, String summary, ApiRoute.RouteHandler action) {
 
     return ApiRoute.of("POST", PLANS + "/{plan}/" + verb, summary, action)
-        .produces(BodyType.one(Outcome.class))
+        .produces(BodyType.one(PlanOutcome.class))
         .storageChange();
   }
 
-  private ApiResponse unfinished(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse unfinished(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(driver.unfinished(system(call)));
   }
 
   /// A page has all pools, and the next volumes by name.
-  private ApiResponse inventory(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse inventory(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(
         driver.inventory(system(call), call.query("after").orElse(""), Page.limit(call)));
   }
 
-  private ApiResponse plan(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse plan(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(driver.plan(system(call), call.body(Change.class)));
   }
 
   /// The client has already enforced the owner's rules.
-  private ApiResponse apply(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse apply(RequestContext call) throws StorageSystemException, IOException {
     var context =
         new ServerContext(
             systems,
@@ -123,7 +123,7 @@ final class DriverResources implements ResourceGroup {
     return call.query(name).filter(_ -> call.caller().via() == CallerIdentity.AuthMethod.OWNER);
   }
 
-  private ApiResponse settle(RequestContext call, boolean finish) throws StorageFailure, IOException {
+  private ApiResponse settle(RequestContext call, boolean finish) throws StorageSystemException, IOException {
     return ApiResponse.ok(
         driver.settle(
             CallRequester.context(systems, call), system(call), call.pathParam("plan"), finish));

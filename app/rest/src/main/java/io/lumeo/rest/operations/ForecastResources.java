@@ -172,8 +172,8 @@ record ForecastResources(
     long given = 0;
     long holding = 0;
     for (var inventory : inventories) {
-      size += inventory.space().sizeBytes();
-      for (var pool : inventory.outermostPools()) {
+      size += inventory.totalSpace().sizeBytes();
+      for (var pool : inventory.rootPools()) {
         given += pool.usableSpace().usedBytes();
         holding += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);
       }

@@ -16,8 +16,8 @@ import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
 import io.lumeo.service.server.ManagedSystems;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -114,11 +114,11 @@ final class MigrationResources implements ResourceGroup {
     return ApiResponse.ok(all);
   }
 
-  private ApiResponse show(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse show(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(status(call, find(call)));
   }
 
-  private Migration find(RequestContext call) throws StorageFailure {
+  private Migration find(RequestContext call) throws StorageSystemException {
     return Migration.withId(managed.configuration(), call.pathParam("migration"));
   }
 
@@ -147,14 +147,14 @@ final class MigrationResources implements ResourceGroup {
   private MigrationStatus look(RequestContext call, Migration migration) throws IOException {
     try {
       return service(call).status(migration);
-    } catch (StorageFailure _) {
+    } catch (StorageSystemException _) {
       return MigrationStatus.of(migration, State.UNKNOWN); // the replication alert reports the cause
     }
   }
 
-  private ApiResponse start(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse start(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var wanted = call.body(MigrationRequest.class);
-    var volume = new Address(managed.member(wanted.system()).name(), wanted.volume());
+    var volume = new StorageAddress(managed.member(wanted.system()).name(), wanted.volume());
     var target =
         new Migrator.Target(
             managed.member(wanted.to()).settings(),
@@ -170,7 +170,7 @@ final class MigrationResources implements ResourceGroup {
     return ApiResponse.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
-  private ApiResponse finish(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse finish(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var timeout = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
     var migration = find(call);
     if (call.flag(ApiRoute.DRY_RUN)) {
@@ -185,7 +185,7 @@ final class MigrationResources implements ResourceGroup {
     }
   }
 
-  private ApiResponse cancel(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse cancel(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var migration = find(call);
     var cancelled = service(call).cancel(migration, migration.id());
     return call.flag(ApiRoute.DRY_RUN)

@@ -19,7 +19,7 @@ import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ObjectService;
 import io.lumeo.service.cluster.ObjectService.BucketView;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URLEncoder;
@@ -113,17 +113,17 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
             .requireRole(UserRole.ADMINISTRATOR));
   }
 
-  private ApiResponse createBucket(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse createBucket(RequestContext call) throws StorageSystemException, IOException {
     objects(call).createBucket(call.body(BucketRequest.class).name());
     return ApiResponse.noContent();
   }
 
-  private ApiResponse deleteBucket(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse deleteBucket(RequestContext call) throws StorageSystemException, IOException {
     objects(call).deleteBucket(call.pathParam("bucket"));
     return ApiResponse.noContent();
   }
 
-  private ApiResponse listFiles(RequestContext call) throws IOException, StorageFailure {
+  private ApiResponse listFiles(RequestContext call) throws IOException, StorageSystemException {
     var query =
         new FileQuery(
             FileQuery.Scope.CURRENT,
@@ -142,7 +142,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// Always an attachment: a browser must not run a stored page with the console's session.
-  private ApiResponse download(RequestContext call) throws IOException, StorageFailure {
+  private ApiResponse download(RequestContext call) throws IOException, StorageSystemException {
     var objects = objects(call);
     var file = objects.file(fileId(call));
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
@@ -159,12 +159,12 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
       throws IOException {
     try {
       objects.download(file, out);
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       throw HttpProblemException.of(failure);
     }
   }
 
-  private ApiResponse deleteFile(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse deleteFile(RequestContext call) throws StorageSystemException, IOException {
     objects(call).delete(fileId(call));
     return ApiResponse.noContent();
   }
@@ -177,7 +177,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     return Long.parseLong(text);
   }
 
-  private ApiResponse createKey(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse createKey(RequestContext call) throws StorageSystemException, IOException {
     var wanted = call.body(AccessKeyRequest.class);
     var seconds = wanted.validForSeconds();
     if (seconds != null && (seconds < 1 || seconds > MAX_KEY_LIFETIME.toSeconds())) {
@@ -194,25 +194,25 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     return ApiResponse.ok(issued).withRecordable(issued.key());
   }
 
-  private ApiResponse confirmKey(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse confirmKey(RequestContext call) throws StorageSystemException, IOException {
     keys(call).confirm(call.pathParam("key"));
     return ApiResponse.noContent();
   }
 
-  private ApiResponse revokeKey(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse revokeKey(RequestContext call) throws StorageSystemException, IOException {
     keys(call).revoke(call.pathParam("key"));
     return ApiResponse.noContent();
   }
 
-  private ObjectService objects(RequestContext call) throws StorageFailure, IOException {
+  private ObjectService objects(RequestContext call) throws StorageSystemException, IOException {
     return new ObjectService(cluster(call));
   }
 
-  private AccessKeyService keys(RequestContext call) throws StorageFailure, IOException {
+  private AccessKeyService keys(RequestContext call) throws StorageSystemException, IOException {
     return new AccessKeyService(cluster(call));
   }
 
-  private ChosenCluster cluster(RequestContext call) throws StorageFailure, IOException {
+  private ChosenCluster cluster(RequestContext call) throws StorageSystemException, IOException {
     return ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system"));
   }
 }

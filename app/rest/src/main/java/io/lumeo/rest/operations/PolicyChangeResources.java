@@ -13,8 +13,8 @@ import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +36,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
         ApiRoute.of("DELETE", POLICY, "removes a policy but keeps its snapshots", this::remove));
   }
 
-  private ApiResponse add(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse add(RequestContext call) throws StorageSystemException, IOException {
     var wanted = call.body(PolicyRequest.class);
     if (wanted.volumes().isEmpty() || wanted.schedule() == null) {
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
@@ -48,7 +48,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
     return ApiResponse.created(POLICIES + "/" + added, policies.view(call, added));
   }
 
-  private ApiResponse change(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse change(RequestContext call) throws StorageSystemException, IOException {
     var wanted = call.body(PolicyRequest.class);
     var id = call.pathParam("policy");
     if (wanted.id() != null && !wanted.id().equals(id)) {
@@ -61,7 +61,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
     return ApiResponse.ok(policies.view(call, id));
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
     service(call, null).remove(call.pathParam("policy"), "");
     return ApiResponse.noContent();
   }
@@ -70,9 +70,9 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
     return new PolicyService(CallRequester.context(systems, call).on(Optional.ofNullable(system)));
   }
 
-  private static List<Address> volumes(PolicyRequest wanted) throws StorageException {
+  private static List<StorageAddress> volumes(PolicyRequest wanted) throws StorageException {
     try {
-      return wanted.volumes().stream().map(Address::parse).toList();
+      return wanted.volumes().stream().map(StorageAddress::parse).toList();
     } catch (IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }

@@ -25,7 +25,7 @@ import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.ManagedSystems;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -81,7 +81,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
             .produces(BodyType.many(GrowthView.class)));
   }
 
-  private ApiResponse policies(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse policies(RequestContext call) throws StorageSystemException, IOException {
     var views = new ArrayList<PolicyView>();
     for (var policy : managed.configuration().policies()) {
       views.add(view(call, policy.id()));
@@ -89,7 +89,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     return ApiResponse.ok(views);
   }
 
-  PolicyView view(RequestContext call, String id) throws StorageFailure, IOException {
+  PolicyView view(RequestContext call, String id) throws StorageSystemException, IOException {
     var terms = ResolvedPolicy.of(managed.configuration().policy(id));
     var status = new PolicyService(CallRequester.context(systems, call)).status(id);
     var settings = terms.settings();
@@ -233,7 +233,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
 
   // --- manual runs
 
-  private ApiResponse run(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse run(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var runs = new PolicyRunService(CallRequester.context(systems, call));
     return ApiResponse.ok(RunView.ofPolicy(runs.run(call.pathParam("policy")).results()));
   }
@@ -271,7 +271,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     }
   }
 
-  private ApiResponse retention(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse retention(RequestContext call) throws StorageSystemException, IOException {
 
     var wanted = call.query("policy");
     var runs = new PolicyRunService(CallRequester.context(systems, call).on(call.query("system")));
@@ -306,7 +306,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
       String reason,
       List<String> hints) {}
 
-  private ApiResponse growth(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse growth(RequestContext call) throws StorageSystemException, IOException {
     var runs = new PolicyRunService(CallRequester.context(systems, call));
     return ApiResponse.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
   }

@@ -3,14 +3,14 @@ package io.lumeo.rest.operations;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,7 @@ public record PoolView(
     String kind,
     boolean thin,
     @Nullable String pool,
-    @Nullable Usage usable,
+    @Nullable SpaceUsage usable,
     long sizeBytes,
     long usedBytes,
     @Nullable Long metadataSizeBytes,
@@ -46,22 +46,22 @@ public record PoolView(
     long virtualBytes,
     long promisedBytes,
     List<String> tags,
-    Health.State health,
+    HealthStatus.State health,
     String healthReason,
     Status status,
     @Nullable Thresholds thresholds,
     @Nullable Thresholds metadataThresholds,
-    List<Capability> capabilities,
+    List<StorageCapability> capabilities,
     Pool.@Nullable Options options,
     List<VolumeOption> volumeOptions) {
 
-  static List<PoolView> of(Inventory inventory, StatusBoard statuses, CommandTarget commands) {
+  static List<PoolView> of(Inventory inventory, StatusBoard statuses, RemedyTarget commands) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
   }
 
-  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses, CommandTarget commands) {
+  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses, RemedyTarget commands) {
     var metadata = pool.metadata();
-    var volumes = inventory.drawingFrom(pool);
+    var volumes = inventory.volumesStoredIn(pool);
     return new PoolView(
         pool.name(),
         inventory.nameOf(pool),
@@ -82,7 +82,7 @@ public record PoolView(
             .filter(volume -> !volume.isSnapshot())
             .mapToLong(volume -> volume.sizeBytes())
             .sum(),
-        pool.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),
+        pool.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         pool.health().state(),
         commands.reasonOf(pool.health()),
         statuses.of(inventory.system(), pool),

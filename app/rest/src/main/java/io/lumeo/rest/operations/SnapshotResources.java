@@ -17,7 +17,7 @@ import io.lumeo.service.backup.CopyService;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.snapshot.RestoreService;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URLEncoder;
@@ -102,20 +102,20 @@ final class SnapshotResources implements ResourceGroup {
             .produces(BodyType.other(BYTES)));
   }
 
-  private ApiResponse hold(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse hold(RequestContext call) throws StorageSystemException, IOException {
     var by = call.body(HoldRequest.class).by();
     return answer(
         "snapshot.hold",
         new SnapshotService(context(call)).hold(ref(call).address(), by).results());
   }
 
-  private ApiResponse release(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse release(RequestContext call) throws StorageSystemException, IOException {
     var report =
         new SnapshotService(context(call)).release(ref(call).address(), call.pathParam("by"), false);
     return answer("snapshot.release", report.results());
   }
 
-  private ApiResponse verify(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse verify(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var result =
         new SnapshotService(context(call))
             .verify(ref(call).address(), List.of(), Optional.empty())
@@ -127,19 +127,19 @@ final class SnapshotResources implements ResourceGroup {
     return answer("snapshot.verify", List.of(result));
   }
 
-  private ApiResponse copy(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse copy(RequestContext call) throws StorageSystemException, IOException {
     var copies = new CopyService(context(call), copying);
     return answer("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
   }
 
-  private ApiResponse compare(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse compare(RequestContext call) throws StorageSystemException, IOException {
     var copies = new CopyService(context(call), copying);
     return answer("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
-  private ApiResponse download(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse download(RequestContext call) throws StorageSystemException, IOException {
     var path = call.body(DownloadRequest.class).path();
     if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
       throw new StorageException.InvalidArgument(

@@ -14,12 +14,12 @@ import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -104,10 +104,10 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
             object + "/explanation",
             "explains the space usage of a volume or snapshot",
             this::explain)
-        .produces(BodyType.one(SpaceExplanation.class));
+        .produces(BodyType.one(SpaceUsageExplanation.class));
   }
 
-  private ApiResponse explain(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse explain(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(new VolumeService(CallRequester.context(systems, call)).explain(ref(call)));
   }
 
@@ -120,10 +120,10 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
             .orElse(List.of()));
   }
 
-  private ApiResponse pool(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
-    var pool = new NameResolver(seen).pool(call.pathParam("pool"));
+    var pool = new VolumeNameResolver(seen).pool(call.pathParam("pool"));
     return ApiResponse.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
   }
 
@@ -135,7 +135,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
             .map(seen ->
                 seen.volumes().stream()
                     .filter(volume ->
-                        volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
+                        volume.isSnapshot() == snapshots && !VolumeNameResolver.isTrashed(volume))
                     .map(
                         VolumeView.in(
                             seen,
@@ -155,10 +155,10 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
         Comparator.naturalOrder());
   }
 
-  private ApiResponse volume(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
-    var volume = ref(call).resolve(new NameResolver(seen));
+    var volume = ref(call).resolve(new VolumeNameResolver(seen));
     var counts =
         call.flag(USAGE)
             ? systems.count(member, seen, Set.of(volume.uuid()), new CallProgress(call))
@@ -177,7 +177,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
-  private ApiResponse count(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
     var wanted = call.body(UsageRequest.class).volumes();
@@ -192,7 +192,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   // --- snapshot differences
 
   /// Each page starts at the byte offset where the previous one ended.
-  private ApiResponse changes(RequestContext call) throws StorageFailure, IOException {
+  private ApiResponse changes(RequestContext call) throws StorageSystemException, IOException {
     var snapshots = new SnapshotService(CallRequester.context(systems, call));
     var since = call.query("since").orElse(null);
     return Page.read(
@@ -223,7 +223,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// A name on the system of the path.
-  static Address address(RequestContext call, String name) {
-    return new Address(call.pathParam("system"), name);
+  static StorageAddress address(RequestContext call, String name) {
+    return new StorageAddress(call.pathParam("system"), name);
   }
 }

@@ -4,11 +4,11 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.service.server.Member;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public record SystemView(
     long sizeBytes,
     long usedBytes,
     long freeBytes,
-    List<Capability> capabilities) {
+    List<StorageCapability> capabilities) {
 
   /// The reachability of a system.
   public enum State {
@@ -56,11 +56,11 @@ public record SystemView(
 
   static SystemView of(
       Member member, Optional<Inventory> inventory, StatusBoard statuses, boolean served) {
-    var space = inventory.map(Inventory::space).orElse(new Usage(0, 0));
+    var space = inventory.map(Inventory::totalSpace).orElse(new SpaceUsage(0, 0));
     var volumes =
         inventory.stream()
             .flatMap(seen -> seen.volumes().stream())
-            .filter(volume -> !NameResolver.isTrashed(volume))
+            .filter(volume -> !VolumeNameResolver.isTrashed(volume))
             .toList();
     var snapshots = (int) volumes.stream().filter(Volume::isSnapshot).count();
     return new SystemView(
@@ -76,7 +76,7 @@ public record SystemView(
             .or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
         member.look().orElse(null) instanceof PollResult.Missed missed
             ? missed.reason()
-            : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE).orElse(null),
+            : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE_WARNING).orElse(null),
         inventory.map(Inventory::takenAt).orElse(null),
         inventory.map(seen -> seen.pools().size()).orElse(0),
         volumes.size() - snapshots,

@@ -4,8 +4,8 @@ import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,7 @@ public record TrashView(
 
   static List<TrashView> of(Inventory inventory, Map<String, Count> counts) {
     return inventory.volumes().stream()
-        .filter(NameResolver::isTrashed)
+        .filter(VolumeNameResolver::isTrashed)
         .map(volume -> of(inventory, volume, counts.get(volume.uuid())))
         .toList();
   }
@@ -40,12 +40,12 @@ public record TrashView(
   private static TrashView of(Inventory inventory, Volume volume, @Nullable Count counted) {
     return new TrashView(
         volume.name(),
-        OwnTags.trashedNameIn(volume.tags()).orElseThrow(),
+        VolumeTags.trashedNameIn(volume.tags()).orElseThrow(),
         volume.uuid(),
         volume.kind(),
         inventory.pool(volume.pool()).map(Pool::name).orElse(volume.pool()),
         volume.sizeBytes(),
-        OwnTags.trashedUntilIn(volume.tags()).orElse(null),
+        VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt());
   }

@@ -6,15 +6,15 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.policies.SnapshotFacts;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -71,8 +71,8 @@ public record VolumeView(
     @Nullable String externalOrigin,
     @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt,
-    List<Capability> capabilities,
-    Health.State health,
+    List<StorageCapability> capabilities,
+    HealthStatus.State health,
     String healthReason,
     Status status,
     @Nullable Thresholds thresholds,
@@ -93,12 +93,12 @@ public record VolumeView(
   public static Function<Volume, VolumeView> in(
       Inventory inventory,
       StatusBoard statuses,
-      CommandTarget commands,
+      RemedyTarget commands,
       Map<String, Count> counts) {
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
-    var names = new NameResolver(inventory);
+    var names = new VolumeNameResolver(inventory);
     return volume ->
         of(
             inventory,
@@ -114,9 +114,9 @@ public record VolumeView(
       Inventory inventory,
       Volume volume,
       @Nullable SnapshotFacts facts,
-      NameResolver names,
+      VolumeNameResolver names,
       StatusBoard statuses,
-      CommandTarget commands,
+      RemedyTarget commands,
       @Nullable Count counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
@@ -137,19 +137,19 @@ public record VolumeView(
         hasStore ? size(volume.data()) : null,
         names
             .anyOrigin(volume)
-            .map(origin -> OwnTags.trashedNameIn(origin.tags()).orElse(origin.name()))
+            .map(origin -> VolumeTags.trashedNameIn(origin.tags()).orElse(origin.name()))
             .or(() -> names.ownerName(volume))
             .orElse(null),
         volume.origin(),
         volume.createdAt(),
-        volume.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),
+        volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         volume.attributes().address(),
         volume.attributes().quotaBytes(),
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt(),
         volume.capabilities().stream()
-            .filter(capability -> !volume.isIncompleteCopy() || capability == Capability.TRASH)
+            .filter(capability -> !volume.isIncompleteCopy() || capability == StorageCapability.TRASH)
             .sorted()
             .toList(),
         volume.health().state(),
@@ -162,7 +162,7 @@ public record VolumeView(
         volume.open(),
         volume.readOnly(),
         volume.isIncompleteCopy(),
-        volume.tags().contains(OwnTags.DIVERGED),
+        volume.tags().contains(VolumeTags.DIVERGED),
         fileSystem == null ? null : fileSystem.type(),
         fileSystem == null ? null : fileSystem.mountPoint(),
         size(mounted),
@@ -170,18 +170,18 @@ public record VolumeView(
         isUnlocked(fileSystem));
   }
 
-  private static @Nullable Boolean isUnlocked(@Nullable FileSystem fileSystem) {
+  private static @Nullable Boolean isUnlocked(@Nullable FileSystemInfo fileSystem) {
     if (fileSystem == null || !fileSystem.isEncrypted()) {
       return null;
     }
     return !fileSystem.isLocked();
   }
 
-  private static @Nullable Long size(@Nullable Usage usage) {
+  private static @Nullable Long size(@Nullable SpaceUsage usage) {
     return usage == null ? null : Long.valueOf(usage.sizeBytes());
   }
 
-  private static @Nullable Long used(@Nullable Usage usage) {
+  private static @Nullable Long used(@Nullable SpaceUsage usage) {
     return usage == null ? null : Long.valueOf(usage.usedBytes());
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.testing.SampleDataPool;
 import java.util.List;
@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 
 class PoolViewTest {
   private static final StatusBoard STATUSES = new StatusBoard(List.of(), List.of());
-  private static final CommandTarget DB1 =
-      new CommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
+  private static final RemedyTarget DB1 =
+      new RemedyTarget(List.of("--host", "db1"), HostShell.LOCAL);
 
   @Test
   void theCommandInAReasonNamesItsSystem() {
     var inventory = SampleDataPool.inventory();
     var health =
-        new Health(
-            Health.State.FAILED,
+        new HealthStatus(
+            HealthStatus.State.FAILED,
             "it has failed",
             RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);

@@ -8,9 +8,9 @@ import io.lumeo.common.json.Json;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
@@ -181,7 +181,7 @@ class RemoteSystemTest {
     var client = client(_ -> Optional.empty(), Timeouts.HANG, LIMIT);
 
     assertThatThrownBy(client::inventory)
-        .isInstanceOf(StorageFailure.Unreachable.class)
+        .isInstanceOf(StorageSystemException.Unreachable.class)
         .hasMessageMatching(
             "the server is not responding \\(no response for \\d+ s, and the liveness"
                 + " check failed: no response for \\d+ s\\); check whether it is still running");
@@ -192,7 +192,7 @@ class RemoteSystemTest {
     var client = client(alive(_ -> Optional.empty()), LIMIT);
 
     assertThatThrownBy(client::inventory)
-        .isInstanceOf(StorageFailure.Unreachable.class)
+        .isInstanceOf(StorageSystemException.Unreachable.class)
         .hasMessageMatching(
             "the server is not responding \\(no response for \\d+ s\\); check whether it"
                 + " is still running");
@@ -210,9 +210,9 @@ class RemoteSystemTest {
 
   @Test
   void aServerThatLivesMayWorkAsLongAsItTakes() throws Exception {
-    var client = client(alive(_ -> afterLongWork(answer(Json.writeString(Outcome.ended("p"))))), LIMIT);
+    var client = client(alive(_ -> afterLongWork(answer(Json.writeString(PlanOutcome.alreadyFinished("p"))))), LIMIT);
 
-    assertThat(client.apply(PLAN, ProgressMonitor.none())).isEqualTo(Outcome.ended("p"));
+    assertThat(client.apply(PLAN, ProgressMonitor.none())).isEqualTo(PlanOutcome.alreadyFinished("p"));
   }
 
   @Test
@@ -224,7 +224,7 @@ class RemoteSystemTest {
             LIMIT);
 
     assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.AlreadyExists.class)
+        .isInstanceOf(StorageSystemException.AlreadyExists.class)
         .hasMessage("volume 'v' already exists");
   }
 
@@ -233,7 +233,7 @@ class RemoteSystemTest {
     var client = client(alive(_ -> Optional.of("")));
 
     assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Unreachable.class)
+        .isInstanceOf(StorageSystemException.Unreachable.class)
         .hasMessage(
             "the server is not responding (the server closed the connection without a"
                 + " response); check whether it is still running, and whether the change was"
@@ -246,7 +246,7 @@ class RemoteSystemTest {
         client(alive(_ -> Optional.of(PROGRESS_FOLLOWS + "15\r\n{\"done\":1,\"total\":2}\n\r\n")));
 
     assertThatThrownBy(() -> client.apply(PLAN, new Watcher(1)))
-        .isExactlyInstanceOf(StorageFailure.Cancelled.class);
+        .isExactlyInstanceOf(StorageSystemException.Cancelled.class);
   }
 
   @ParameterizedTest
@@ -289,7 +289,7 @@ class RemoteSystemTest {
 
   private static void assertMakesNoSense(ThrowingCallable question) {
     assertThatThrownBy(question)
-        .isInstanceOf(StorageFailure.Unreachable.class)
+        .isInstanceOf(StorageSystemException.Unreachable.class)
         .message()
         .startsWith("invalid response from the server (")
         .endsWith("); check that it runs the same Lumeo version")

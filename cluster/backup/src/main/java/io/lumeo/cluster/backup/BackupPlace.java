@@ -33,7 +33,7 @@ public final class BackupPlace implements Closeable {
   /// @throws StorageException if the URL is malformed or a variable is missing
   public static BackupPlace of(String text, Function<String, Optional<String>> environment)
       throws IOException {
-    if (!BucketUrl.isMeant(text)) {
+    if (!BucketUrl.hasScheme(text)) {
       return of(Path.of(text));
     }
     int slash = text.lastIndexOf('/');

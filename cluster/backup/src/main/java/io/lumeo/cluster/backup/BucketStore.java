@@ -2,13 +2,13 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.buckets.BucketDirectories;
+import io.lumeo.copies.buckets.DirectoryBackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.DirectoryIndex;
-import io.lumeo.copies.buckets.DirectoryIndex.Piece;
+import io.lumeo.copies.buckets.DirectoryBackupIndex;
+import io.lumeo.copies.buckets.DirectoryBackupIndex.FilePiece;
 import io.lumeo.copies.buckets.ObjectStore;
-import io.lumeo.copies.buckets.S3Store;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.copies.buckets.S3ObjectStore;
+import io.lumeo.storage.StorageSystemException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,31 +28,31 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// A [BackupStore] in an S3 bucket. A metadata archive is one object that any tool can download;
-/// data backups use [BucketDirectories].
+/// data backups use [DirectoryBackupRepository].
 final class BucketStore implements BackupStore {
   private static final int MAX_ARCHIVE_BYTES = 1 << 30;
 
   private interface Call<T> {
-    T make() throws StorageFailure;
+    T make() throws StorageSystemException;
   }
 
   private interface Action {
-    void run() throws StorageFailure;
+    void run() throws StorageSystemException;
   }
 
-  private final S3Store objects;
-  private final BucketDirectories directories;
-  private final Map<String, DirectoryIndex> indexes = new HashMap<>();
+  private final S3ObjectStore objects;
+  private final DirectoryBackupRepository directories;
+  private final Map<String, DirectoryBackupIndex> indexes = new HashMap<>();
 
-  private BucketStore(S3Store objects) {
+  private BucketStore(S3ObjectStore objects) {
     this.objects = objects;
     directories =
-        new BucketDirectories(objects, InstantSource.system(), RandomGenerator.getDefault());
+        new DirectoryBackupRepository(objects, InstantSource.system(), RandomGenerator.getDefault());
   }
 
   static BucketStore open(String url, Function<String, Optional<String>> environment)
       throws IOException {
-    return new BucketStore(call(() -> S3Store.open(BucketUrl.parse(url), environment)));
+    return new BucketStore(call(() -> S3ObjectStore.open(BucketUrl.parse(url), environment)));
   }
 
   @Override
@@ -69,7 +69,7 @@ final class BucketStore implements BackupStore {
   public List<String> names(BackupKind kind) throws IOException {
     return switch (kind) {
       case METADATA ->
-          call(() -> objects.list(kind.prefix())).stream().map(ObjectStore.Listed::key).toList();
+          call(() -> objects.list(kind.prefix())).stream().map(ObjectStore.ObjectSummary::key).toList();
       case DATA -> call(directories::names);
     };
   }
@@ -94,7 +94,7 @@ final class BucketStore implements BackupStore {
 
   @Override
   public Draft begin(ProgressMonitor progress) throws IOException {
-    return new Unfinished(call(() -> directories.begin(progress)));
+    return new Unfinished(call(() -> directories.beginUpload(progress)));
   }
 
   @Override
@@ -124,22 +124,22 @@ final class BucketStore implements BackupStore {
   private static <T> T call(Call<T> call) throws IOException {
     try {
       return call.make();
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       var text = failure.getMessage();
       throw switch (failure) {
-        case StorageFailure.NotFound _ -> new StorageException.NotFound(text);
-        case StorageFailure.Refused _ -> new StorageException.InvalidArgument(text);
-        case StorageFailure.Denied _ -> new StorageException.Denied(text);
-        case StorageFailure.Busy _ -> new StorageException.Busy(text);
-        case StorageFailure.OutOfSpace _ -> new StorageException.OutOfSpace(text);
-        case StorageFailure.Unsupported _ -> new StorageException.Unsupported(text);
-        case StorageFailure.Damaged _ -> new StorageException.Damaged(text, failure);
-        case StorageFailure.Cancelled _ -> new InterruptedIOException(text);
-        case StorageFailure.CommandFailed _,
-            StorageFailure.Unreachable _,
-            StorageFailure.TimedOut _,
-            StorageFailure.Moved _,
-            StorageFailure.Partial _ ->
+        case StorageSystemException.NotFound _ -> new StorageException.NotFound(text);
+        case StorageSystemException.Refused _ -> new StorageException.InvalidArgument(text);
+        case StorageSystemException.Denied _ -> new StorageException.Denied(text);
+        case StorageSystemException.Busy _ -> new StorageException.Busy(text);
+        case StorageSystemException.OutOfSpace _ -> new StorageException.OutOfSpace(text);
+        case StorageSystemException.Unsupported _ -> new StorageException.Unsupported(text);
+        case StorageSystemException.Damaged _ -> new StorageException.Damaged(text, failure);
+        case StorageSystemException.Cancelled _ -> new InterruptedIOException(text);
+        case StorageSystemException.CommandFailed _,
+            StorageSystemException.Unreachable _,
+            StorageSystemException.TimedOut _,
+            StorageSystemException.StalePlan _,
+            StorageSystemException.PartiallyApplied _ ->
             new StorageException.Failed(text, failure);
       };
     }
@@ -147,10 +147,10 @@ final class BucketStore implements BackupStore {
 
   private final class Finished implements Contents {
     private final String name;
-    private final DirectoryIndex index;
+    private final DirectoryBackupIndex index;
     private @Nullable Map<String, Long> stored;
 
-    Finished(String name, DirectoryIndex index) {
+    Finished(String name, DirectoryBackupIndex index) {
       this.name = name;
       this.index = index;
     }
@@ -162,7 +162,7 @@ final class BucketStore implements BackupStore {
 
     @Override
     public long sizeBytes(String file) throws IOException {
-      return pieces(file).stream().mapToLong(Piece::sizeBytes).sum();
+      return pieces(file).stream().mapToLong(FilePiece::sizeBytes).sum();
     }
 
     /// The listing suffices, because each chunk is verified when it is read.
@@ -174,10 +174,10 @@ final class BucketStore implements BackupStore {
       var sizes = stored;
       var pieces = index.files().get(file);
       return pieces != null
-          && pieces.stream().allMatch(it -> sizes.getOrDefault(it.sum(), -1L) == it.sizeBytes());
+          && pieces.stream().allMatch(it -> sizes.getOrDefault(it.checksum(), -1L) == it.sizeBytes());
     }
 
-    private List<Piece> pieces(String file) throws NoSuchFileException {
+    private List<FilePiece> pieces(String file) throws NoSuchFileException {
       var pieces = index.files().get(file);
       if (pieces == null) {
         throw new NoSuchFileException(placeOf(name) + "/" + file);
@@ -187,10 +187,10 @@ final class BucketStore implements BackupStore {
   }
 
   private final class Download extends InputStream {
-    private final Iterator<Piece> rest;
+    private final Iterator<FilePiece> rest;
     private ByteArrayInputStream piece = new ByteArrayInputStream(new byte[0]);
 
-    Download(Iterator<Piece> rest) {
+    Download(Iterator<FilePiece> rest) {
       this.rest = rest;
     }
 
@@ -213,9 +213,9 @@ final class BucketStore implements BackupStore {
   }
 
   private final class Unfinished implements Draft {
-    private final BucketDirectories.Upload upload;
+    private final DirectoryBackupRepository.Upload upload;
 
-    Unfinished(BucketDirectories.Upload upload) {
+    Unfinished(DirectoryBackupRepository.Upload upload) {
       this.upload = upload;
     }
 
@@ -246,11 +246,11 @@ final class BucketStore implements BackupStore {
   }
 
   private static final class Pieces extends OutputStream {
-    private final BucketDirectories.Upload upload;
+    private final DirectoryBackupRepository.Upload upload;
     private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
-    private final List<Piece> sent = new ArrayList<>();
+    private final List<FilePiece> sent = new ArrayList<>();
 
-    Pieces(BucketDirectories.Upload upload) {
+    Pieces(DirectoryBackupRepository.Upload upload) {
       this.upload = upload;
     }
 
@@ -262,10 +262,10 @@ final class BucketStore implements BackupStore {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       for (int done = 0; done < length; ) {
-        int part = Math.min(length - done, DirectoryIndex.PIECE_BYTES - piece.size());
+        int part = Math.min(length - done, DirectoryBackupIndex.PIECE_BYTES - piece.size());
         piece.write(bytes, offset + done, part);
         done += part;
-        if (piece.size() == DirectoryIndex.PIECE_BYTES) {
+        if (piece.size() == DirectoryBackupIndex.PIECE_BYTES) {
           send();
         }
       }

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.Optional;
 
 /// Looks up volumes for planning, from the masters or the last inventory. A plan reads only the
@@ -10,15 +10,15 @@ import java.util.Optional;
 @FunctionalInterface
 interface Catalog {
   /// The masters also accept a stored name.
-  Optional<VolumeInfo> find(String uuid) throws StorageFailure;
+  Optional<VolumeInfo> find(String uuid) throws StorageSystemException;
 
   /// The volume or snapshot of that uuid.
   ///
-  /// @throws StorageFailure.NotFound if it is not there
-  default VolumeInfo get(String uuid) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if it is not there
+  default VolumeInfo get(String uuid) throws StorageSystemException {
     return find(uuid)
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "volume %s does not exist in the pool"
                     .formatted(HumanFormat.sanitize(uuid))));
   }

@@ -20,7 +20,7 @@ import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.io.IOException;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// its storage system. A change returns once the masters have committed it; [#status] shows the
 /// resulting background work.
 ///
-/// All methods throw [StorageFailure.Unreachable] if there is no leader, except [#status] and
+/// All methods throw [StorageSystemException.Unreachable] if there is no leader, except [#status] and
 /// [#node], which need only one master. Thread-safe.
 public final class ClusterAdministration {
   private static final Duration DISK_PATIENCE = Duration.ofMinutes(2);
@@ -49,40 +49,40 @@ public final class ClusterAdministration {
 
   /// Returns the admin interface of a system.
   ///
-  /// @throws StorageFailure.Unsupported if it is not a cluster
-  public static ClusterAdministration of(StorageSystem system) throws StorageFailure {
+  /// @throws StorageSystemException.Unsupported if it is not a cluster
+  public static ClusterAdministration of(StorageSystem system) throws StorageSystemException {
     return system
         .extension(ClusterAdministration.class)
         .orElseThrow(() ->
-            new StorageFailure.Unsupported(
+            new StorageSystemException.Unsupported(
                 "%s is not a cluster".formatted(system.name())));
   }
 
   /// Returns the cluster status.
   ///
-  /// @throws StorageFailure.Unreachable if no master responds
-  public ClusterView status() throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public ClusterView status() throws StorageSystemException {
     return ClusterView.of(masters.status());
   }
 
   /// One node.
   ///
-  /// @throws StorageFailure.NotFound if there is none of that name
-  public NodeView node(String name) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if there is none of that name
+  public NodeView node(String name) throws StorageSystemException {
     return status().node(name);
   }
 
   /// Returns the extent table of the volume or snapshot with this UUID.
   ///
-  /// @throws StorageFailure.NotFound if it does not exist
-  public List<ExtentView> extents(String volume) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if it does not exist
+  public List<ExtentView> extents(String volume) throws StorageSystemException {
     return masters.extents(volume).stream().map(ExtentView::of).toList();
   }
 
   /// Returns up to 10,000 extents of a volume that have no available replica.
   ///
-  /// @throws StorageFailure.Unreachable if there is no leader
-  public List<ExtentView> unreadable(String volume) throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public List<ExtentView> unreadable(String volume) throws StorageSystemException {
     return masters
         .call("list the unreadable extents", new AdminRequest.ListUnreadable(volume))
         .extents()
@@ -96,10 +96,10 @@ public final class ClusterAdministration {
   ///
   /// @param discard whether they read as zeroes from now on; otherwise reads fail until a replica
   ///     returns
-  /// @throws StorageFailure.Refused if the volume is in use, or one of the extents has a replica
+  /// @throws StorageSystemException.Refused if the volume is in use, or one of the extents has a replica
   ///     again
   public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
-      throws StorageFailure {
+      throws StorageSystemException {
     for (var pids :
         extents.stream()
             .map(ExtentView::pid)
@@ -112,10 +112,10 @@ public final class ClusterAdministration {
 
   /// Creates a single-use join token for this role.
   ///
-  /// @throws StorageFailure.InvalidArgument if `validFor` is not positive
-  public String newToken(Peer.Role role, Duration validFor) throws StorageFailure {
+  /// @throws StorageSystemException.InvalidArgument if `validFor` is not positive
+  public String newToken(Peer.Role role, Duration validFor) throws StorageSystemException {
     if (!validFor.isPositive()) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "the token lifetime must be positive, such as 1h");
     }
     return masters.with(
@@ -129,9 +129,9 @@ public final class ClusterAdministration {
 
   /// Starts or ends maintenance or decommissioning, and returns the updated datanode.
   ///
-  /// @throws StorageFailure.NotFound if the node does not exist
-  /// @throws StorageFailure.InvalidArgument if it is not a datanode
-  public NodeView setMode(String node, NodeMode mode) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if the node does not exist
+  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
+  public NodeView setMode(String node, NodeMode mode) throws StorageSystemException {
     requireDatanode(node);
     masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
     return node(node);
@@ -139,8 +139,8 @@ public final class ClusterAdministration {
 
   /// Removes a node, revokes its certificate, and returns its last state.
   ///
-  /// @throws StorageFailure.Refused if data or the quorum would be lost
-  public NodeView remove(String node) throws StorageFailure {
+  /// @throws StorageSystemException.Refused if data or the quorum would be lost
+  public NodeView remove(String node) throws StorageSystemException {
     var what = "remove the node " + node;
     var known = node(node);
     if (known.role() == Peer.Role.MASTER) {
@@ -157,9 +157,9 @@ public final class ClusterAdministration {
   /// Revokes all certificates issued to `peer` so far, effective within seconds. The name can
   /// rejoin with a new token.
   ///
-  /// @throws StorageFailure.NotFound if the node or administrator does not exist
-  /// @throws StorageFailure.Refused for the caller itself, and for a master that is still a member
-  public void revoke(Peer peer) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if the node or administrator does not exist
+  /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a member
+  public void revoke(Peer peer) throws StorageSystemException {
     var what = "revoke the certificate of " + peer.id();
     var known = new LinkedHashSet<>(List.of(Peer.FIRST_ADMIN));
     status().nodes().forEach(node -> known.add(new Peer(node.role(), node.name())));
@@ -169,7 +169,7 @@ public final class ClusterAdministration {
         .forEach(each -> known.add(each.peer()));
     if (!known.contains(peer)) {
       var names = known.stream().filter(it -> it.role() == peer.role()).map(Peer::id).toList();
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
     }
@@ -180,8 +180,8 @@ public final class ClusterAdministration {
   ///
   /// @param address its request address, `host:port`
   /// @param raftAddress its Raft address
-  /// @throws StorageFailure if the leader is unreachable or rejects the change
-  public NodeView addMaster(String node, String address, String raftAddress) throws StorageFailure {
+  /// @throws StorageSystemException if the leader is unreachable or rejects the change
+  public NodeView addMaster(String node, String address, String raftAddress) throws StorageSystemException {
     masters.call(
         "add the master " + node,
         new AdminRequest.AddMaster(new ReplicatedLog.Member(node, address, raftAddress)));
@@ -190,8 +190,8 @@ public final class ClusterAdministration {
 
   /// Starts or stops moving replicas until the datanodes are evenly full.
   ///
-  /// @throws StorageFailure.Unreachable if there is no leader
-  public ClusterView rebalance(boolean running) throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public ClusterView rebalance(boolean running) throws StorageSystemException {
     masters.call("start or stop the rebalance", new AdminRequest.Rebalance(running));
     return status();
   }
@@ -199,10 +199,10 @@ public final class ClusterAdministration {
   /// Limits the repair bandwidth per target datanode.
   ///
   /// @param bytesPerSecond 0 for no limit
-  /// @throws StorageFailure.InvalidArgument if it is negative
-  public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure {
+  /// @throws StorageSystemException.InvalidArgument if it is negative
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException {
     if (bytesPerSecond < 0) {
-      throw new StorageFailure.InvalidArgument("the limit must not be negative; use 0 for no limit");
+      throw new StorageSystemException.InvalidArgument("the limit must not be negative; use 0 for no limit");
     }
     masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
     return status();
@@ -210,17 +210,17 @@ public final class ClusterAdministration {
 
   /// Runs a space accounting scan and waits for it.
   ///
-  /// @throws StorageFailure.Unreachable if there is no leader
-  public ClusterView scan() throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public ClusterView scan() throws StorageSystemException {
     masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     return status();
   }
 
   /// Starts, stops or queries a datanode's scrub, and returns its progress.
   ///
-  /// @throws StorageFailure.NotFound if the node does not exist
-  /// @throws StorageFailure.InvalidArgument if it is not a datanode
-  public ScrubView scrub(String node, ScrubAction action) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if the node does not exist
+  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
+  public ScrubView scrub(String node, ScrubAction action) throws StorageSystemException {
     requireDatanode(node);
     var scrub =
         masters.call(
@@ -232,8 +232,8 @@ public final class ClusterAdministration {
   /// Adds the new disks in a running datanode's configuration file. If one fails to open, the
   /// earlier ones stay in use and the error lists them.
   ///
-  /// @throws StorageFailure.InvalidArgument if the file or a directory is invalid; no disk is added
-  public AddedDisksView addDisks(String node) throws StorageFailure {
+  /// @throws StorageSystemException.InvalidArgument if the file or a directory is invalid; no disk is added
+  public AddedDisksView addDisks(String node) throws StorageSystemException {
     var address = requireDatanode(node).address();
     var answer =
         masters.with(
@@ -253,8 +253,8 @@ public final class ClusterAdministration {
   /// Describes why the cluster has too few machines or zones for this erasure code; empty if it has
   /// enough.
   ///
-  /// @throws StorageFailure.Unreachable if no master responds
-  public Optional<String> shortage(Redundancy.Coding code) throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public Optional<String> shortage(Redundancy.Coding code) throws StorageSystemException {
     return Machines.of(masters.status().datanodes()).shortage(code);
   }
 
@@ -264,16 +264,16 @@ public final class ClusterAdministration {
     /// Runs the task.
     ///
     /// @throws IOException if an I/O operation fails
-    /// @throws StorageFailure if the task is rejected or fails
-    T with(ClusterFiles files) throws IOException, StorageFailure;
+    /// @throws StorageSystemException if the task is rejected or fails
+    T with(ClusterFiles files) throws IOException, StorageSystemException;
   }
 
   /// Runs a file task that connects directly to the datanodes.
   ///
   /// @param what the action, for error messages: `upload a.txt`
-  /// @throws StorageFailure if a cluster request fails
+  /// @throws StorageSystemException if a cluster request fails
   /// @throws IOException only for failures outside the cluster
-  public <T> T withFiles(String what, FileWork<T> work) throws StorageFailure, IOException {
+  public <T> T withFiles(String what, FileWork<T> work) throws StorageSystemException, IOException {
     try (var files = masters.with(what, ClusterFiles::open)) {
       return work.with(files);
     } catch (ClusterException e) {
@@ -284,36 +284,36 @@ public final class ClusterAdministration {
   /// Lists a page of files without contacting datanodes.
   ///
   /// @param stale whether any master may respond; the page then indicates if it may be outdated
-  /// @throws StorageFailure.Unreachable if no suitable master responds
-  public FilePage listFiles(FileQuery query, boolean stale) throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if no suitable master responds
+  public FilePage listFiles(FileQuery query, boolean stale) throws StorageSystemException {
     return masters.with(
         "list the files", client -> client.call(new FileRequest.ListFiles(query, stale)));
   }
 
   /// Converts a file operation failure to the storage model.
-  public static StorageFailure failure(String what, IOException cause) {
+  public static StorageSystemException failure(String what, IOException cause) {
     return ClusterFailures.of(what, cause);
   }
 
   /// Creates a backup; see [BackupPlace#take].
   ///
-  /// @throws StorageFailure if the cluster cannot be read or the backup cannot be written
+  /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
   public BackupSummary backUp(BackupPlace place, BackupKind kind, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return masters.with("take a backup", client -> place.take(kind, client, progress));
   }
 
   /// Queries or advances a restore; see [AdminRequest.Restore].
   ///
-  /// @throws StorageFailure.Unreachable if there is no leader
-  public RestoreReport restore(List<String> without) throws StorageFailure {
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public RestoreReport restore(List<String> without) throws StorageSystemException {
     return masters.call("get the restore status", new AdminRequest.Restore(without));
   }
 
   /// Adopts orphan extents as a new volume and returns its UUID; see [AdminRequest.Adopt].
   ///
-  /// @throws StorageFailure if the name is invalid or the masters reject the request
-  public String adopt(String found, String name, @Nullable String over) throws StorageFailure {
+  /// @throws StorageSystemException if the name is invalid or the masters reject the request
+  public String adopt(String found, String name, @Nullable String over) throws StorageSystemException {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
     masters.call("adopt the orphan extents", new AdminRequest.Adopt(found, uuid, name, over));
@@ -322,16 +322,16 @@ public final class ClusterAdministration {
 
   /// Recovers files; see [FileRecovery#run].
   ///
-  /// @throws StorageFailure if the recovery fails
+  /// @throws StorageSystemException if the recovery fails
   public FileRecovery.Result recoverFiles(FileRecovery.Order order, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     return masters.with("recover the files", client -> FileRecovery.run(client, order, progress));
   }
 
   /// Discards orphan extents and returns the updated report; see [AdminRequest.Discard].
   ///
-  /// @throws StorageFailure if the leader is unreachable or rejects the request
-  public RestoreReport discard(String found) throws StorageFailure {
+  /// @throws StorageSystemException if the leader is unreachable or rejects the request
+  public RestoreReport discard(String found) throws StorageSystemException {
     masters.call("discard the orphan extents", new AdminRequest.Discard(found));
     return restore(List.of());
   }
@@ -340,10 +340,10 @@ public final class ClusterAdministration {
     return json instanceof List<?> names ? names.stream().map(String::valueOf).toList() : List.of();
   }
 
-  private NodeView requireDatanode(String node) throws StorageFailure {
+  private NodeView requireDatanode(String node) throws StorageSystemException {
     var known = node(node);
     if (known.role() != Peer.Role.DATANODE) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "%s is not a datanode".formatted(node));
     }
     return known;

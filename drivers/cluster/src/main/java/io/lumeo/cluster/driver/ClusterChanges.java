@@ -4,10 +4,10 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.Explanation;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Difference;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.SizeDiff;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.TreeMap;
 /// @param system the system name
 record ClusterChanges(String system, Masters masters, VolumeContent content) {
   /// Plans the change and asks the masters to validate it and estimate its effect on space.
-  Plan plan(Change change, PlanId id) throws StorageFailure {
+  Plan plan(Change change, PlanId id) throws StorageSystemException {
     // Read first, so that concurrent changes are ordered after the plan.
     long sequence = masters.get().sequence();
     var draft = draft(change, id, sequence);
@@ -32,15 +32,15 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     return draft.plan(system, change, masters.uuid());
   }
 
-  private ClusterPlanBuilder draft(Change change, PlanId id, long sequence) throws StorageFailure {
+  private ClusterPlanBuilder draft(Change change, PlanId id, long sequence) throws StorageSystemException {
     return new ClusterPlanner(masters.uuid(), new ClusterPlanBuilder(id, sequence, masters::find))
         .plan(change);
   }
 
   private static void describe(Explanation.Effect effect, ClusterPlanBuilder draft)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (effect.refusal() != null) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "could not %s: %s".formatted(draft.what(), effect.refusal()));
     }
     if (effect.settledBytes() > 0) {
@@ -59,21 +59,21 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
 
   /// Rebuilds the plan and applies it only if it is unchanged. Changes to other volumes do not
   /// invalidate it, so concurrent clients do not conflict.
-  Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     if (!plan.system().equals(system)
-        || !PlanId.isOne(plan.id())
+        || !PlanId.isValid(plan.id())
         || !plan.pool().equals(masters.uuid())) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), system));
     }
     if (plan.isEmpty()) {
-      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     var draft = draft(plan.change(), new PlanId(plan.id()), plan.sequence());
     plan.checkSameAs(draft.plan(system, plan.change(), plan.pool()));
     progress.report(draft.what(), 0, 1);
     if (progress.isCancelled()) {
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "plan %s was stopped before it could %s".formatted(plan.id(), draft.what()));
     }
     var effects = new ArrayList<>(plan.expected());
@@ -86,9 +86,9 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
       submit(draft);
     }
     progress.report("done", 1, 1);
-    return new Outcome(
+    return new PlanOutcome(
         plan.id(),
-        Outcome.Result.DONE,
+        PlanOutcome.Result.DONE,
         draft.volumes(),
         effects,
         List.of(),
@@ -96,28 +96,28 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
         difference(plan, draft));
   }
 
-  private void submit(ClusterPlanBuilder draft) throws StorageFailure {
+  private void submit(ClusterPlanBuilder draft) throws StorageSystemException {
     try {
       masters.call(
           draft.what(), new AdminRequest.Submit(draft.id().text(), draft.batch().orElseThrow()));
-    } catch (StorageFailure.Unreachable unanswered) {
-      throw new StorageFailure.TimedOut(
+    } catch (StorageSystemException.Unreachable unanswered) {
+      throw new StorageSystemException.TimedOut(
           "%s; the change may still have been applied, so check before you retry"
               .formatted(unanswered.getMessage()));
     }
   }
 
-  private Difference difference(Plan plan, ClusterPlanBuilder draft) {
+  private SizeDiff difference(Plan plan, ClusterPlanBuilder draft) {
     try {
       var now = masters.get(draft.volumes().toArray(String[]::new));
-      var after = new TreeMap<>(Map.of(Difference.SEQUENCE, now.sequence()));
+      var after = new TreeMap<>(Map.of(SizeDiff.SEQUENCE, now.sequence()));
       now.volumes().forEach(volume -> after.put(volume.uuid(), volume.sizeBytes()));
       var before = draft.sizesBefore();
-      before.put(Difference.SEQUENCE, plan.sequence());
-      return Difference.between(before, after);
-    } catch (StorageFailure _) {
+      before.put(SizeDiff.SEQUENCE, plan.sequence());
+      return SizeDiff.between(before, after);
+    } catch (StorageSystemException _) {
       // The change succeeded; missing sizes in the audit record must not turn it into a failure.
-      return Difference.NONE;
+      return SizeDiff.NONE;
     }
   }
 }

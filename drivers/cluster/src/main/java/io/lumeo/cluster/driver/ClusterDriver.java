@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ public final class ClusterDriver implements StorageDriver {
   @Override
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new ClusterSystem(name, credentials(name, options), null, state, clock);
   }
 
@@ -42,7 +42,7 @@ public final class ClusterDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeInspector host)
-      throws StorageFailure {
+      throws StorageSystemException {
     return new ClusterSystem(name, credentials(name, options), host, state, clock);
   }
 
@@ -56,10 +56,10 @@ public final class ClusterDriver implements StorageDriver {
         .map(Path::getParent);
   }
 
-  private static Path credentials(String name, Map<String, String> options) throws StorageFailure {
+  private static Path credentials(String name, Map<String, String> options) throws StorageSystemException {
     var directory = options.getOrDefault(CREDENTIALS, "");
     if (!directory.startsWith("/")) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           ("cluster %s has no credentials; set 'credentials' to the absolute path of an"
               + " administrator's credentials directory")
               .formatted(name));

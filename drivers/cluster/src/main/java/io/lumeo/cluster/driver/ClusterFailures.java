@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.IoFailures;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 
 /// Maps cluster exceptions to storage model exceptions.
@@ -11,25 +11,25 @@ final class ClusterFailures {
   private ClusterFailures() {}
 
   /// @param what the failed action: `take snapshot 'day'`
-  static StorageFailure of(String what, IOException failure) {
+  static StorageSystemException of(String what, IOException failure) {
     if (!(failure instanceof ClusterException known)) {
-      return IoFailures.of(what, failure);
+      return IoExceptionMapper.map(what, failure);
     }
     var text = "could not %s: %s".formatted(what, known.problem().detail());
     var remedies = known.problem().remedies().toArray(Remedy[]::new);
     return switch (known.code()) {
-      case UNREACHABLE, NOT_LEADER -> new StorageFailure.Unreachable(text, failure, remedies);
-      case BUSY, LEASE_LOST -> new StorageFailure.Busy(text, remedies);
-      case STALE -> new StorageFailure.Moved(text, remedies);
-      case NOT_FOUND -> new StorageFailure.NotFound(text, remedies);
-      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(text, remedies);
-      case INVALID -> new StorageFailure.InvalidArgument(text, remedies);
-      case REFUSED -> new StorageFailure.Refused(text, remedies);
-      case DENIED -> new StorageFailure.Denied(text, remedies);
-      case NO_SPACE -> new StorageFailure.OutOfSpace(text, 0, remedies);
-      case DAMAGED -> new StorageFailure.Damaged(text, failure, remedies);
+      case UNREACHABLE, NOT_LEADER -> new StorageSystemException.Unreachable(text, failure, remedies);
+      case BUSY, LEASE_LOST -> new StorageSystemException.Busy(text, remedies);
+      case STALE -> new StorageSystemException.StalePlan(text, remedies);
+      case NOT_FOUND -> new StorageSystemException.NotFound(text, remedies);
+      case ALREADY_EXISTS -> new StorageSystemException.AlreadyExists(text, remedies);
+      case INVALID -> new StorageSystemException.InvalidArgument(text, remedies);
+      case REFUSED -> new StorageSystemException.Refused(text, remedies);
+      case DENIED -> new StorageSystemException.Denied(text, remedies);
+      case NO_SPACE -> new StorageSystemException.OutOfSpace(text, 0, remedies);
+      case DAMAGED -> new StorageSystemException.Damaged(text, failure, remedies);
       case NO_SESSION, OUT_OF_ORDER, FAILED ->
-          new StorageFailure.CommandFailed(text, failure, remedies);
+          new StorageSystemException.CommandFailed(text, failure, remedies);
     };
   }
 }

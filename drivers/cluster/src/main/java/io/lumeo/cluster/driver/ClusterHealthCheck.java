@@ -8,9 +8,9 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,45 +51,45 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
 
   /// Returns at worst degraded while space remains, since unaffected volumes are still usable. The
   /// exception is a rollback of the masters, which halts the cluster.
-  Health health() {
+  HealthStatus health() {
     if (!status.stale() && status.problem(ProblemCode.ROLLBACK_DETECTED).isPresent()) {
-      return new Health(
-          Health.State.FAILED,
+      return new HealthStatus(
+          HealthStatus.State.FAILED,
           problems.getFirst().detail(),
           status.haltReason().orElseThrow().remedies());
     }
     var space = status.space();
     if (!status.stale() && space.validBytes() > 0 && space.usedBytes() >= space.validBytes()) {
-      return new Health(
-          Health.State.OUT_OF_SPACE,
+      return new HealthStatus(
+          HealthStatus.State.OUT_OF_SPACE,
           "the disks of the cluster are full",
           Remedy.manual("delete data, or add a disk or a datanode"));
     }
     if (!problems.isEmpty()) {
-      return new Health(Health.State.DEGRADED, problems.getFirst().detail());
+      return new HealthStatus(HealthStatus.State.DEGRADED, problems.getFirst().detail());
     }
     if (status.isHealthy()) {
-      return lacksUsableSpace() ? new Health(Health.State.WARNING, NO_USABLE_SPACE) : Health.ok();
+      return lacksUsableSpace() ? new HealthStatus(HealthStatus.State.WARNING, NO_USABLE_SPACE) : HealthStatus.ok();
     }
     var unheard = status.unheardDatanodes();
     if (!unheard.isEmpty()) {
-      return new Health(
-          Health.State.DEGRADED, "%s is not responding and may be down".formatted(unheard.getFirst()));
+      return new HealthStatus(
+          HealthStatus.State.DEGRADED, "%s is not responding and may be down".formatted(unheard.getFirst()));
     }
     int degraded = status.healing().degraded();
     return degraded == 0
-        ? new Health(
-            Health.State.WARNING,
+        ? new HealthStatus(
+            HealthStatus.State.WARNING,
             status.actionRequired().getFirst().title(),
             status.actionRequired().getFirst().remedies())
-        : new Health(Health.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
+        : new HealthStatus(HealthStatus.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
   }
 
   /// Returns the problems with remedies targeted at this cluster. Per-volume problems are
   /// suppressed, because one failed datanode would raise thousands of alerts.
   ///
   /// @param silences the reasons why nodes are unreachable, by node name
-  CheckResult result(Advisor advisor, Map<String, String> silences) {
+  HealthCheckResult result(RemedyAdvisor advisor, Map<String, String> silences) {
     var collector = new ProblemCollector(advisor.inventory());
     for (var problem : findings(silences)) {
       var remedies =
@@ -110,8 +110,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     }
     for (var volume : advisor.inventory().volumes()) {
       if (!volume.health().isOk()) {
-        collector.ruleOut(ProblemCode.VOLUME_DEGRADED, volume.uuid());
-        collector.ruleOut(ProblemCode.VOLUME_FAILED, volume.uuid());
+        collector.exempt(ProblemCode.VOLUME_DEGRADED, volume.uuid());
+        collector.exempt(ProblemCode.VOLUME_FAILED, volume.uuid());
       }
     }
     return collector.result();

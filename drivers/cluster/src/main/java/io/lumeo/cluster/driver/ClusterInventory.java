@@ -6,20 +6,20 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.ExportNames;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -44,7 +44,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
           null,
           false,
           null,
-          SnapshotNames.PLAIN,
+          SnapshotNamingRules.DEFAULT,
           new PoolRemedies(
               Map.of(),
               "The cluster checks and repairs itself; its status shows any blocked repairs.",
@@ -52,7 +52,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
               Remedy.manual("Add a disk or a datanode to the cluster.")),
           VolumeOptions.ALL,
           null,
-          PoolTraits.Sharing.NOTHING);
+          PoolTraits.SpaceSharing.NOTHING);
 
   ClusterInventory(ClusterStatus status) {
     this(status, null);
@@ -60,7 +60,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
 
   /// Volumes are in the order of their creation.
   Inventory of(String system, Volumes volumes, Instant now) {
-    var exports = new ExportNames(volumes.volumes().stream().map(VolumeInfo::ref).toList());
+    var exports = new ExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
     var ordered =
         volumes.volumes().stream()
             .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));
@@ -71,7 +71,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         List.of(pool(volumes.sequence())),
         ordered.map(volume -> volume(volume, exports).resolveAlias()).toList(),
         List.of(),
-        isStale ? List.of(Inventory.STALE) : List.of(),
+        isStale ? List.of(Inventory.STALE_WARNING) : List.of(),
         isStale);
   }
 
@@ -80,13 +80,13 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
     return new UsageSample(status.uuid(), data(), null, ClusterHealthCheck.of(status).health());
   }
 
-  private Usage data() {
+  private SpaceUsage data() {
     var space = status.space();
     return usage(space.validBytes(), space.allocatedBytes() + space.promisedBytes());
   }
 
-  private static Usage usage(long sizeBytes, long usedBytes) {
-    return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
+  private static SpaceUsage usage(long sizeBytes, long usedBytes) {
+    return new SpaceUsage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
   }
 
   private Pool pool(long sequence) {
@@ -102,13 +102,13 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         null,
         new TreeSet<>(),
         ClusterHealthCheck.of(status).health(),
-        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE, Capability.NODES),
-        Layout.PLAIN,
+        EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS, StorageCapability.NODES),
+        RaidLayout.LINEAR,
         null,
         UsableSpace.of(status).usage());
   }
 
-  private Volume volume(VolumeInfo volume, ExportNames exports) {
+  private Volume volume(VolumeInfo volume, ExportNameResolver exports) {
     return new Volume(
         volume.uuid(),
         volume.name(),
@@ -118,7 +118,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         null,
         usage(volume.sizeBytes(), volume.mappedBytes()),
         volume.ref().origin(),
-        OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
+        VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
         volume.gateway() != null,
@@ -126,14 +126,14 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         null,
         health(volume),
         capabilities(volume),
-        new Layout(1, volume.options().replicas()),
+        new RaidLayout(1, volume.options().replicas()),
         new Volume.Attributes(
             address(volume, exports),
             null,
             null,
             volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
             null,
-            OwnTags.sequenceIn(volume.tags()).orElse(null)));
+            VolumeTags.sequenceIn(volume.tags()).orElse(null)));
   }
 
   private static Volume.Kind kind(VolumeInfo volume) {
@@ -143,37 +143,37 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
     return volume.options().thick() ? Volume.Kind.THICK : Volume.Kind.THIN;
   }
 
-  private static Health health(VolumeInfo volume) {
+  private static HealthStatus health(VolumeInfo volume) {
     int wanted = volume.options().replicas();
     if (volume.fewestReplicas() >= wanted) {
-      return Health.ok();
+      return HealthStatus.ok();
     }
     return volume.fewestReplicas() == 0
-        ? new Health(Health.State.FAILED, "some extents have no available replica")
-        : new Health(
-            Health.State.DEGRADED,
+        ? new HealthStatus(HealthStatus.State.FAILED, "some extents have no available replica")
+        : new HealthStatus(
+            HealthStatus.State.DEGRADED,
             "some extents have only %d of %d replicas".formatted(volume.fewestReplicas(), wanted));
   }
 
-  private static Set<Capability> capabilities(VolumeInfo volume) {
+  private static Set<StorageCapability> capabilities(VolumeInfo volume) {
     var can =
         EnumSet.of(
-            Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH, Capability.EXPLAIN);
+            StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH, StorageCapability.EXPLAIN);
     if (!volume.snapshot()) {
-      can.add(Capability.EXTEND_ONLINE);
+      can.add(StorageCapability.EXTEND_ONLINE);
       // A trim needs the lease.
       if (volume.gateway() == null && !volume.trashed()) {
-        can.add(Capability.TRIM);
+        can.add(StorageCapability.TRIM);
       }
-    } else if (volume.ref().origin() != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
-      can.add(Capability.ROLL_BACK);
+    } else if (volume.ref().origin() != null && VolumeTags.copySourceIn(volume.tags()).isEmpty()) {
+      can.add(StorageCapability.ROLL_BACK);
     }
     return can;
   }
 
   /// Returns the NBD URI at the gateway that holds the lease, or else at any live one, preferring
   /// the floating socket.
-  private @Nullable String address(VolumeInfo volume, ExportNames exports) {
+  private @Nullable String address(VolumeInfo volume, ExportNameResolver exports) {
     if (volume.trashed()) {
       return null;
     }

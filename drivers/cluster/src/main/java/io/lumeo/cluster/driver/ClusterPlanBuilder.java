@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -48,23 +48,23 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageFailure {
+  protected VolumeRef volume(String uuid) throws StorageSystemException {
     return catalog().get(uuid).ref();
   }
 
   /// Ignores what this plan created: the masters recognize a plan that is submitted again.
   @Override
   protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
-      throws StorageFailure {
+      throws StorageSystemException {
     return catalog
         .find(storedName)
-        .filter(volume -> !volume.tags().contains(OwnTags.run(id())))
+        .filter(volume -> !volume.tags().contains(VolumeTags.planTag(id())))
         .map(VolumeInfo::ref);
   }
 
   /// The masters neither serve a volume in the trash nor reserve space for it.
   @Override
-  protected void update(VolumeUpdate update) throws StorageFailure {
+  protected void update(VolumeUpdate update) throws StorageSystemException {
     var volume = catalog().get(update.uuid());
     Boolean trashed = (update.entersTrash() || update.leavesTrash()) ? update.entersTrash() : null;
     if (trashed != null || volume.trashed()) {
@@ -83,11 +83,11 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   @Override
-  protected ClusterPlanBuilder remove(String uuid) throws StorageFailure {
+  protected ClusterPlanBuilder remove(String uuid) throws StorageSystemException {
     var volume = catalog().get(uuid);
     var name = volume.ref().name();
     return guarding(volume)
-        .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
+        .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
         .step("permanently remove '%s'".formatted(name), new VolumeChange.Delete(uuid))
         .expect("'%s' is removed", name)
         .note("this cannot be undone");

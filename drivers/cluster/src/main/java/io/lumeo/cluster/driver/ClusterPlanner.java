@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
@@ -20,7 +20,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     this(pool, draft.catalog(), draft);
   }
 
-  ClusterPlanBuilder plan(Change change) throws StorageFailure {
+  ClusterPlanBuilder plan(Change change) throws StorageSystemException {
     draft.checkNoIncompleteCopy(change);
     var creation = new CreationPlans(pool, volumes, draft);
     var trash = new TrashPlanner<>(draft);
@@ -45,7 +45,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
           draft.note("'%s' is already active", volumes.get(c.volume()).name());
       case Change.Activate c -> shutOutGateways(c.volume(), creation);
       case Change.GrowFileSystem _ -> throw seesNoFileSystems();
-      case Change.ExtendPoolData _, Change.AddDevices _, Change.SetSelfExtension _ ->
+      case Change.ExtendPoolData _, Change.AddDevices _, Change.SetAutoExtend _ ->
           throw new Unsupported("a cluster's pool cannot be extended directly; add a disk or a datanode");
       case Change.ShrinkVolume _,
           Change.SetQuota _,
@@ -72,15 +72,15 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
             + " system where it is mounted");
   }
 
-  private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageFailure {
+  private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageSystemException {
     var volume = writable(change.volume());
 
-    if (change.fileSystem() == Change.WithFileSystem.GROW) {
+    if (change.fileSystem() == Change.FileSystemResize.GROW) {
       throw seesNoFileSystems();
     }
     draft.touching(volume);
     var grow = new VolumeChange.Grow(volume.uuid(), change.sizeBytes());
-    var title = draft.extension(change, volume.sizeBytes());
+    var title = draft.describeExtension(change, volume.sizeBytes());
     return title.isEmpty()
         ? draft
         : draft
@@ -90,7 +90,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, CreationPlans creation)
-      throws StorageFailure {
+      throws StorageSystemException {
     var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
     draft.touching(volume).require("'%s' has UUID %s", snapshot.name(), snapshot.uuid());
@@ -101,7 +101,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
     draft.step(
-        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         new VolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
 
     if (!change.keepSnapshot()) {
@@ -114,7 +114,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   /// prevents that and is rejected while a lease is held, so this rolls back to the current
   /// content.
   private ClusterPlanBuilder shutOutGateways(String uuid, CreationPlans creation)
-      throws StorageFailure {
+      throws StorageSystemException {
     var volume = writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();
     creation.snapshots(
@@ -128,7 +128,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         .note("existing clients are fenced; new clients can connect");
   }
 
-  private ClusterPlanBuilder trim(Change.Trim change) throws StorageFailure {
+  private ClusterPlanBuilder trim(Change.Trim change) throws StorageSystemException {
     var volume = writable(change.volume());
     return draft
         .touching(volume)
@@ -140,7 +140,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
                 + " is mounted");
   }
 
-  private VolumeInfo writable(String uuid) throws StorageFailure {
+  private VolumeInfo writable(String uuid) throws StorageSystemException {
     draft.checkWritable(uuid);
     return volumes.get(uuid);
   }

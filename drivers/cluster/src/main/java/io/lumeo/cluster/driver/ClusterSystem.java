@@ -7,24 +7,24 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.BlockDeviceParts;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -97,7 +97,7 @@ final class ClusterSystem implements StorageSystem {
   // --- inventory
 
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     return look().inventory();
   }
 
@@ -107,7 +107,7 @@ final class ClusterSystem implements StorageSystem {
     return isCheap;
   }
 
-  private Look look() throws StorageFailure {
+  private Look look() throws StorageSystemException {
     var isQuick = false;
     try {
       var status = masters.status();
@@ -129,24 +129,24 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
     var look = look();
     var spaces =
         spaces(look.volumes().values()).stream()
             .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
     return ClusterHealthCheck.of(look.status())
         .result(
-            advisors.apply(look.inventory()).withSpaces(spaces), Silences.examine(look.status()));
+            advisors.apply(look.inventory()).withSnapshotSpace(spaces), Silences.examine(look.status()));
   }
 
   /// Returns only pool usage: volume usage changes with scans and is part of the inventory.
   @Override
-  public List<UsageSample> usage() throws StorageFailure {
+  public List<UsageSample> usage() throws StorageSystemException {
     return List.of(new ClusterInventory(masters.status()).usage());
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     var look = look();
     if (uuid.equals(look.status().uuid())) {
       return new ClusterInventory(look.status()).details();
@@ -158,7 +158,7 @@ final class ClusterSystem implements StorageSystem {
     return uuid -> Optional.ofNullable(look.volumes().get(uuid));
   }
 
-  private VolumeInfo volume(String uuid) throws StorageFailure {
+  private VolumeInfo volume(String uuid) throws StorageSystemException {
     Catalog live = masters::find;
     return live.get(uuid);
   }
@@ -166,7 +166,7 @@ final class ClusterSystem implements StorageSystem {
   // --- space
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return spaces(masters.volumes(false).volumes());
   }
 
@@ -179,7 +179,7 @@ final class ClusterSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     return masters.volumes(false).volumes().stream()
         .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
@@ -187,7 +187,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public SpaceExplanation explain(String volume) throws StorageFailure {
+  public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
     masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     var explanation = masters.call("explain a volume", new AdminRequest.Explain(volume));
     return Explanations.of(explanation, masters.status().geometry());
@@ -196,29 +196,29 @@ final class ClusterSystem implements StorageSystem {
   // --- content
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     return content.delta(volume(snapshot), base == null ? null : volume(base));
   }
 
   /// No client can write to a snapshot of a cluster.
   @Override
-  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     var found = volume(snapshot);
-    return found.snapshot() ? List.of(new Extent(0, found.sizeBytes())) : List.of();
+    return found.snapshot() ? List.of(new VolumeRange(0, found.sizeBytes())) : List.of();
   }
 
   @Override
-  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     var found = volume(volume);
-    BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
+    BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
     return content.open(found, parts);
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     if (host == null) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "no host is available to inspect the volumes of this pool",
           RemedyAction.MOUNT_VOLUME
               .of()
@@ -227,31 +227,31 @@ final class ClusterSystem implements StorageSystem {
     return inspections().inspect(request, progress);
   }
 
-  private CloneInspector inspections() {
+  private CloneBasedInspector inspections() {
     var inspector = Objects.requireNonNullElse(host, VolumeInspector.NONE);
-    return new CloneInspector(
+    return new CloneBasedInspector(
         this,
         (inspection, clone, request, progress) ->
             content.serve(
                 clone, address -> inspector.inspect(inspection, address, request, progress)),
         inspector::removeLeftover,
-        new ChangeLocks(state.resolve("locks").resolve(name)),
+        new PoolLockManager(state.resolve("locks").resolve(name)),
         this::newPlanId);
   }
 
   // --- changes
 
   private PlanId newPlanId() {
-    return PlanId.at(clock.instant(), new SecureRandom());
+    return PlanId.generate(clock.instant(), new SecureRandom());
   }
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     return changes.plan(change, newPlanId());
   }
 
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     var look = lastLook;
     if (look == null) {
       return StorageSystem.super.preview(change);
@@ -264,22 +264,22 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     return changes.apply(plan, progress);
   }
 
   /// Returns only the clones left by killed inspections. The locks are local; a clone that another
   /// machine is inspecting is protected by its lease.
   @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    return unfinished(inventory());
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    return unfinishedPlans(inventory());
   }
 
   @Override
-  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     var idle =
         seen.volumes().stream()
-            .filter(volume -> volume.tags().contains(OwnTags.VERIFY) && !volume.open())
+            .filter(volume -> volume.tags().contains(VolumeTags.VERIFY) && !volume.open())
             .map(volume -> new Change.Purge(volume.uuid()))
             .collect(Collectors.<Change>toSet());
     return idle.isEmpty() || seen.isStale()
@@ -290,7 +290,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
     return inspections().removeLeftover(plan);
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemView;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterView(
     String uuid,
     boolean stale,
-    Health.State health,
+    HealthStatus.State health,
     String healthReason,
     List<ProblemView> problems,
     List<ProblemView> notes,
@@ -76,13 +76,13 @@ public record ClusterView(
 
   /// The node of that name.
   ///
-  /// @throws StorageFailure.NotFound if there is none
-  public NodeView node(String name) throws StorageFailure.NotFound {
+  /// @throws StorageSystemException.NotFound if there is none
+  public NodeView node(String name) throws StorageSystemException.NotFound {
     return nodes.stream()
         .filter(node -> node.name().equals(name))
         .findFirst()
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "node '%s' does not exist; known nodes: %s"
                     .formatted(
                         HumanFormat.sanitize(name),

@@ -3,9 +3,9 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pool the cluster UUID
 record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
-  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageFailure {
+  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -33,7 +33,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
 
   private ClusterPlanBuilder create(
       String name, long sizeBytes, VolumeChange.Options options, SortedSet<String> tags)
-      throws StorageFailure {
+      throws StorageSystemException {
     PlanBuilder.checkSize(sizeBytes);
     var size = HumanFormat.bytes(sizeBytes);
     return draft
@@ -43,19 +43,19 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         .expect("an empty volume '%s' of %s", name, size);
   }
 
-  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
+  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
     var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
     var title = "take %d snapshots at one point in time".formatted(changes.size());
     for (var change : changes) {
       if (change.store() != null) {
-        throw new StorageFailure.Unsupported(
+        throw new StorageSystemException.Unsupported(
             "cluster snapshots are thin and need no store; omit the store size");
       }
 
       var origin = volumes.get(change.volume());
       var name = change.name();
       var naming = draft.newSnapshot(origin.uuid(), name, change.tags());
-      naming.tags().add(OwnTags.sequence(draft.sequence()));
+      naming.tags().add(VolumeTags.sequence(draft.sequence()));
       snapshots.add(
           new VolumeChange.SnapshotOf(
               origin.uuid(), draft.made(naming.storedName()), naming.storedName(), naming.tags()));
@@ -67,11 +67,11 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     return draft.step(title, new VolumeChange.Snapshot(snapshots));
   }
 
-  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageFailure {
+  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageSystemException {
     if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
-    var isThrowAway = CloneInspector.isOfInspection(change);
+    var isThrowAway = CloneBasedInspector.isInspectionClone(change);
 
     var source = volumes.get(change.source());
     var tags = draft.newClone(change).tags();
@@ -82,7 +82,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
 
   private ClusterPlanBuilder share(
       VolumeInfo source, String name, @Nullable Boolean thick, SortedSet<String> tags)
-      throws StorageFailure {
+      throws StorageSystemException {
     return draft
         .touching(source)
         .step(
@@ -92,7 +92,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
 
   /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
   /// it is sealed.
-  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageFailure {
+  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageSystemException {
     checkPool(change.pool());
 
     var copy = draft.newCopy(change);
@@ -108,9 +108,9 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageFailure {
+  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageSystemException {
     var volume = volumes.get(uuid);
-    var arriving = volume.tags().stream().filter(tag -> OwnTags.isArriving(List.of(tag))).toList();
+    var arriving = volume.tags().stream().filter(tag -> VolumeTags.isIncompleteCopy(List.of(tag))).toList();
     draft.touching(volume);
     if (arriving.isEmpty()) {
       return draft.note("'%s' is not an incoming replicated snapshot", volume.name());
@@ -130,15 +130,15 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         .expect("'%s' is a read-only snapshot", volume.name());
   }
 
-  private void checkPool(String uuid) throws StorageFailure.NotFound {
+  private void checkPool(String uuid) throws StorageSystemException.NotFound {
     if (!pool.equals(uuid)) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
   }
 
-  private static StorageFailure unsupportedAttribute() {
-    return new StorageFailure.Unsupported(
+  private static StorageSystemException unsupportedAttribute() {
+    return new StorageSystemException.Unsupported(
         "cluster volumes do not support encryption, quotas or external origins");
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.status.Explanation;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.SpaceExplanation.Action;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.SpaceUsageExplanation.Action;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,17 +11,17 @@ import java.util.List;
 final class Explanations {
   private Explanations() {}
 
-  static SpaceExplanation of(Explanation explanation, Geometry geometry) {
+  static SpaceUsageExplanation of(Explanation explanation, Geometry geometry) {
     var volume = explanation.volume();
     var parts = explanation.parts().stream().map(part -> part(part, geometry)).toList();
-    var effects = new ArrayList<SpaceExplanation.Effect>();
+    var effects = new ArrayList<SpaceUsageExplanation.ActionEffect>();
     if (!volume.snapshot()) {
       effects.add(effect(Action.SNAPSHOT, explanation.snapshot()));
     }
     effects.add(effect(Action.THIN_CLONE, explanation.thinClone()));
     effects.add(effect(Action.THICK_CLONE, explanation.thickClone()));
     effects.add(effect(Action.DELETE, explanation.deletion()));
-    return new SpaceExplanation(
+    return new SpaceUsageExplanation(
         volume.uuid(),
         volume.name(),
         volume.sizeBytes(),
@@ -34,15 +34,15 @@ final class Explanations {
         explanation.diskLosses().stream().map(Explanations::loss).toList());
   }
 
-  private static long cost(List<SpaceExplanation.Part> parts, boolean shared) {
+  private static long cost(List<SpaceUsageExplanation.ExtentGroup> parts, boolean shared) {
     return parts.stream()
         .filter(part -> part.shared() == shared)
-        .mapToLong(SpaceExplanation.Part::costBytes)
+        .mapToLong(SpaceUsageExplanation.ExtentGroup::costBytes)
         .sum();
   }
 
-  private static SpaceExplanation.Part part(Explanation.Part part, Geometry geometry) {
-    return new SpaceExplanation.Part(
+  private static SpaceUsageExplanation.ExtentGroup part(Explanation.Part part, Geometry geometry) {
+    return new SpaceUsageExplanation.ExtentGroup(
         part.thin(),
         part.shared(),
         part.extents(),
@@ -51,8 +51,8 @@ final class Explanations {
         part.costBytes());
   }
 
-  private static SpaceExplanation.Effect effect(Action action, Explanation.Effect effect) {
-    return new SpaceExplanation.Effect(
+  private static SpaceUsageExplanation.ActionEffect effect(Action action, Explanation.Effect effect) {
+    return new SpaceUsageExplanation.ActionEffect(
         action,
         effect.atOnceBytes(),
         effect.settledBytes(),
@@ -60,8 +60,8 @@ final class Explanations {
         effect.refusal());
   }
 
-  private static SpaceExplanation.DiskLoss loss(Explanation.DiskLoss loss) {
-    return new SpaceExplanation.DiskLoss(
+  private static SpaceUsageExplanation.DiskLossImpact loss(Explanation.DiskLoss loss) {
+    return new SpaceUsageExplanation.DiskLossImpact(
         loss.node(),
         loss.disk(),
         loss.extents(),

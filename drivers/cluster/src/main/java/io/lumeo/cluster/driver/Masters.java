@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -52,11 +52,11 @@ final class Masters {
   }
 
   /// @param what the action, for error messages: `list the volumes`
-  <R extends Record> R call(String what, AdminRequest<R> request) throws StorageFailure {
+  <R extends Record> R call(String what, AdminRequest<R> request) throws StorageSystemException {
     return with(what, open -> open.call(request));
   }
 
-  <T> T with(String what, Work<T> work) throws StorageFailure {
+  <T> T with(String what, Work<T> work) throws StorageSystemException {
     var open = acquire();
     try {
       return work.with(open);
@@ -68,16 +68,16 @@ final class Masters {
   }
 
   /// The cluster's uuid, as the credentials have it.
-  String uuid() throws StorageFailure {
+  String uuid() throws StorageSystemException {
     return with("read the credentials", open -> open.credentials().clusterUuid());
   }
 
   /// The leader's status; without a leader that of any master, marked as stale.
-  ClusterStatus status() throws StorageFailure {
+  ClusterStatus status() throws StorageSystemException {
     var what = "query the cluster's masters";
     try {
       return with(what, open -> open.call(new AdminRequest.Status(false), ELECTION, ELECTION));
-    } catch (StorageFailure.Unreachable _) {
+    } catch (StorageSystemException.Unreachable _) {
       // If no master answers at all, this fails in the same way.
       var any = call(what, new AdminRequest.Status(true));
       return any.stale() && any.masters().leader() != null ? ofLeaderElse(any) : any;
@@ -85,17 +85,17 @@ final class Masters {
   }
 
   /// A master that knows a leader suggests that the first attempt was only slow.
-  private ClusterStatus ofLeaderElse(ClusterStatus stale) throws StorageFailure {
+  private ClusterStatus ofLeaderElse(ClusterStatus stale) throws StorageSystemException {
     try {
       return call("query the cluster's masters", new AdminRequest.Status(false));
-    } catch (StorageFailure.Unreachable _) {
+    } catch (StorageSystemException.Unreachable _) {
       return stale;
     }
   }
 
   /// Lists all volumes and snapshots. The result is consistent unless changes keep arriving; then
   /// each entry is valid at some point during the call, and the sequence is that of the first page.
-  Volumes volumes(boolean stale) throws StorageFailure {
+  Volumes volumes(boolean stale) throws StorageSystemException {
     for (int attempt = 1; ; attempt++) {
       var first = page(null, stale);
       var all = new ArrayList<>(first.volumes());
@@ -112,21 +112,21 @@ final class Masters {
     }
   }
 
-  private Volumes page(@Nullable String after, boolean stale) throws StorageFailure {
+  private Volumes page(@Nullable String after, boolean stale) throws StorageSystemException {
     return call("list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE, stale));
   }
 
   /// Returns the given volumes and snapshots, skipping missing ones.
-  Volumes get(String... uuids) throws StorageFailure {
+  Volumes get(String... uuids) throws StorageSystemException {
     return call("query the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
   }
 
-  Optional<VolumeInfo> find(String uuid) throws StorageFailure {
+  Optional<VolumeInfo> find(String uuid) throws StorageSystemException {
     return get(uuid).volumes().stream().findFirst();
   }
 
   /// The whole table of a volume or snapshot.
-  List<ExtentInfo> extents(String volume) throws StorageFailure {
+  List<ExtentInfo> extents(String volume) throws StorageSystemException {
     var all = new ArrayList<ExtentInfo>();
     while (true) {
       var page =
@@ -141,11 +141,11 @@ final class Masters {
     }
   }
 
-  private synchronized AdminClient acquire() throws StorageFailure {
+  private synchronized AdminClient acquire() throws StorageSystemException {
     if (client == null) {
       if (Files.notExists(directory)
           || (Files.isReadable(directory) && !Credentials.exist(directory))) {
-        throw new StorageFailure.NotFound(
+        throw new StorageSystemException.NotFound(
             "%s contains no administrator credentials".formatted(directory),
             RemedyAction.CREATE_CLUSTER
                 .of()
@@ -154,7 +154,7 @@ final class Masters {
       try {
         client = AdminClient.open(directory);
       } catch (AccessDeniedException e) {
-        throw new StorageFailure.Denied(
+        throw new StorageSystemException.Denied(
             "cannot read the credentials in %s: permission denied; run this as their owner"
                 .formatted(e.getFile()));
       } catch (IOException e) {

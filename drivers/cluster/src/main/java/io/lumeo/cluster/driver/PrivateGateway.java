@@ -8,7 +8,7 @@ import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.UUID;
@@ -43,7 +43,7 @@ final class PrivateGateway implements Closeable {
     gateway.start();
   }
 
-  static PrivateGateway start(Masters masters) throws StorageFailure {
+  static PrivateGateway start(Masters masters) throws StorageSystemException {
     return masters.with(
         "query the cluster's masters",
         admin -> new PrivateGateway(admin, admin.call(new AdminRequest.Status(false))));

@@ -10,7 +10,7 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,8 +40,8 @@ public final class RollingUpgrade {
   public interface Restart {
     /// Restarts the node.
     ///
-    /// @throws StorageFailure if the restart fails
-    void of(Step step) throws StorageFailure;
+    /// @throws StorageSystemException if the restart fails
+    void of(Step step) throws StorageSystemException;
   }
 
   /// The settings of an upgrade.
@@ -55,7 +55,7 @@ public final class RollingUpgrade {
   /// Returns the reason to keep waiting, if any.
   @FunctionalInterface
   private interface Obstacle {
-    Optional<String> find() throws StorageFailure;
+    Optional<String> find() throws StorageSystemException;
   }
 
   private final Masters masters;
@@ -69,9 +69,9 @@ public final class RollingUpgrade {
   /// Returns the nodes that run another version, in restart order. Read-only.
   ///
   /// @param all whether to include nodes that already run this version
-  /// @throws StorageFailure.Refused if a node is down, its version is newer or too old, or a
+  /// @throws StorageSystemException.Refused if a node is down, its version is newer or too old, or a
   ///     restart would make data unavailable
-  public List<Step> plan(boolean all) throws StorageFailure {
+  public List<Step> plan(boolean all) throws StorageSystemException {
     var status = masters.status();
     var steps = new ArrayList<Step>();
     requireNone(absence(status));
@@ -93,8 +93,8 @@ public final class RollingUpgrade {
   /// Restarts the nodes of a plan. Datanodes always leave maintenance afterwards, so that the
   /// cluster can repair the data of one that does not return.
   ///
-  /// @throws StorageFailure.Partial with the cause and the remaining nodes
-  public void run(List<Step> plan) throws StorageFailure {
+  /// @throws StorageSystemException.PartiallyApplied with the cause and the remaining nodes
+  public void run(List<Step> plan) throws StorageSystemException {
     var left = new ArrayList<>(plan);
     try {
       while (!left.isEmpty()) {
@@ -114,16 +114,16 @@ public final class RollingUpgrade {
         left.removeFirst();
       }
       awaitWell();
-    } catch (StorageFailure cause) {
+    } catch (StorageSystemException cause) {
       var names = left.stream().map(Step::node).toList();
-      throw new StorageFailure.Partial(
+      throw new StorageSystemException.PartiallyApplied(
           "the upgrade stopped: %s; run it again to resume; nodes left: %s"
               .formatted(cause.getMessage(), names.isEmpty() ? "0" : String.join(", ", names)),
           cause);
     }
   }
 
-  private void datanode(Step step) throws StorageFailure {
+  private void datanode(Step step) throws StorageSystemException {
     var node = step.node();
     long before = incarnation(node);
     try (var _ = new Maintenance(node)) {
@@ -136,13 +136,13 @@ public final class RollingUpgrade {
   }
 
   /// The leader counts the old process as up for a while, so the new one must outlast that.
-  private void gateway(Step step) throws StorageFailure {
+  private void gateway(Step step) throws StorageSystemException {
     restart(step);
     long end = System.nanoTime() + masters.status().timings().down().toNanos();
     await(() -> unless(System.nanoTime() - end > 0, "checking that %s stays up", step.node()));
   }
 
-  private void master(Step step) throws StorageFailure {
+  private void master(Step step) throws StorageSystemException {
     long committed = masters.status().masters().appliedIndex();
     restart(step);
     await(() -> {
@@ -159,14 +159,14 @@ public final class RollingUpgrade {
     });
   }
 
-  private void restart(Step step) throws StorageFailure {
+  private void restart(Step step) throws StorageSystemException {
     var node = step.node();
     var before = greet(node, step.address());
     settings.restart().of(step);
     await(() -> {
       var now = greet(node, step.address());
       if (!now.equals(before) && !now.software().equals(Software.CURRENT)) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "%s restarted with %s; install %s on its machine"
                 .formatted(node, now.software(), Software.CURRENT));
       }
@@ -174,19 +174,19 @@ public final class RollingUpgrade {
     });
   }
 
-  private void awaitWell() throws StorageFailure {
+  private void awaitWell() throws StorageSystemException {
     await(() -> {
       var status = masters.status();
       return absence(status).or(() -> healing(status));
     });
   }
 
-  private void await(Obstacle obstacle) throws StorageFailure {
+  private void await(Obstacle obstacle) throws StorageSystemException {
     var window = new RetryWindow(settings.patience(), PAUSE);
     var said = "";
     while (true) {
       if (settings.stopAsked().getAsBoolean()) {
-        throw new StorageFailure.Cancelled("it was cancelled");
+        throw new StorageSystemException.Cancelled("it was cancelled");
       }
       var found = look(obstacle);
       if (found.isEmpty()) {
@@ -197,16 +197,16 @@ public final class RollingUpgrade {
         settings.progress().accept("    " + said);
       }
       if (!window.awaitNextAttempt()) {
-        throw new StorageFailure.TimedOut(
+        throw new StorageSystemException.TimedOut(
             "timed out after %s: %s".formatted(UnitFormat.format(settings.patience()), said));
       }
     }
   }
 
-  private static Optional<String> look(Obstacle obstacle) throws StorageFailure {
+  private static Optional<String> look(Obstacle obstacle) throws StorageSystemException {
     try {
       return obstacle.find();
-    } catch (StorageFailure.Unreachable away) {
+    } catch (StorageSystemException.Unreachable away) {
       return Optional.of(String.valueOf(away.getMessage()));
     }
   }
@@ -250,9 +250,9 @@ public final class RollingUpgrade {
     return holds ? Optional.empty() : Optional.of(obstacle.formatted(subject));
   }
 
-  private static void requireNone(Optional<String> obstacle) throws StorageFailure {
+  private static void requireNone(Optional<String> obstacle) throws StorageSystemException {
     if (obstacle.isPresent()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot start the upgrade: %s".formatted(obstacle.get()),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
@@ -263,20 +263,20 @@ public final class RollingUpgrade {
         .thenComparing(step -> step.node().equals(status.masters().leader()));
   }
 
-  private Greeting greet(String node, String address) throws StorageFailure {
+  private Greeting greet(String node, String address) throws StorageSystemException {
     return masters.with("contact " + node, client -> client.greet(address, ANSWER));
   }
 
-  private long incarnation(String node) throws StorageFailure {
+  private long incarnation(String node) throws StorageSystemException {
     return masters.status().datanodes().stream()
         .map(ClusterStatus.Datanode::status)
         .filter(datanode -> datanode.node().equals(node))
         .findFirst()
-        .orElseThrow(() -> new StorageFailure.NotFound("unknown datanode " + node))
+        .orElseThrow(() -> new StorageSystemException.NotFound("unknown datanode " + node))
         .incarnation();
   }
 
-  private void setMode(String node, NodeMode mode) throws StorageFailure {
+  private void setMode(String node, NodeMode mode) throws StorageSystemException {
     masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
   }
 
@@ -289,7 +289,7 @@ public final class RollingUpgrade {
     }
 
     @Override
-    public void close() throws StorageFailure {
+    public void close() throws StorageSystemException {
       setMode(node, NodeMode.IN_SERVICE);
     }
   }

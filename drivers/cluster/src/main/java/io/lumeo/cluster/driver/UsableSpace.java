@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
@@ -31,8 +31,8 @@ public record UsableSpace(long sizeBytes, long freeBytes, int replicas) {
         replicas);
   }
 
-  Usage usage() {
-    return new Usage(sizeBytes, sizeBytes - freeBytes);
+  SpaceUsage usage() {
+    return new SpaceUsage(sizeBytes, sizeBytes - freeBytes);
   }
 
   /// A datanode holds at most one replica of a byte. So however large the k largest are, the others

@@ -6,12 +6,12 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.BlockDeviceParts;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -24,15 +24,15 @@ record VolumeContent(Masters masters) {
   /// A task that uses the NBD address of a volume.
   @FunctionalInterface
   interface Client<T> {
-    T at(String address) throws StorageFailure;
+    T at(String address) throws StorageSystemException;
   }
 
   /// Transfers no data: the datanodes report which blocks differ.
   ///
   /// @param base null to compare with an empty volume
-  Delta delta(VolumeInfo snapshot, @Nullable VolumeInfo base) throws StorageFailure {
-    var written = new ArrayList<Extent>();
-    var emptied = new ArrayList<Extent>();
+  SnapshotDelta delta(VolumeInfo snapshot, @Nullable VolumeInfo base) throws StorageSystemException {
+    var written = new ArrayList<VolumeRange>();
+    var emptied = new ArrayList<VolumeRange>();
     try (var gateway = PrivateGateway.start(masters);
         var newer = gateway.open(uuidOfSnapshot(snapshot));
         var older = base == null ? null : gateway.open(uuidOfSnapshot(base))) {
@@ -44,28 +44,28 @@ record VolumeContent(Masters masters) {
             0,
             newer.sizeBytes(),
             (offset, length, state) ->
-                (state == ExtentState.HOLE ? emptied : written).add(new Extent(offset, length)));
+                (state == ExtentState.HOLE ? emptied : written).add(new VolumeRange(offset, length)));
       }
-      return new Delta(
-          Extent.tidy(written, newer.sizeBytes()), Extent.tidy(emptied, newer.sizeBytes()));
+      return new SnapshotDelta(
+          VolumeRange.normalize(written, newer.sizeBytes()), VolumeRange.normalize(emptied, newer.sizeBytes()));
     } catch (IOException e) {
       throw ClusterFailures.of("list the changed blocks of '%s'".formatted(snapshot.name()), e);
     }
   }
 
-  private static String uuidOfSnapshot(VolumeInfo snapshot) throws StorageFailure {
+  private static String uuidOfSnapshot(VolumeInfo snapshot) throws StorageSystemException {
     if (!snapshot.snapshot()) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "'%s' is not a snapshot and may change during the comparison; create a snapshot first"
               .formatted(snapshot.name()));
     }
     return snapshot.uuid();
   }
 
-  VolumeParts open(VolumeInfo volume, List<Extent> parts) throws StorageFailure {
+  VolumeRangeChannel open(VolumeInfo volume, List<VolumeRange> parts) throws StorageSystemException {
     var gateway = PrivateGateway.start(masters);
     try {
-      return new BlockDeviceParts(volume.name(), gateway.open(volume.uuid()), gateway, parts);
+      return new BlockDeviceRangeChannel(volume.name(), gateway.open(volume.uuid()), gateway, parts);
     } catch (IOException e) {
       gateway.close();
       throw ClusterFailures.of("open '%s'".formatted(volume.name()), e);
@@ -73,7 +73,7 @@ record VolumeContent(Masters masters) {
   }
 
   /// Serves a volume on a private Unix socket while `client` runs.
-  <T> T serve(Volume volume, Client<T> client) throws StorageFailure {
+  <T> T serve(Volume volume, Client<T> client) throws StorageSystemException {
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid());
         var server = TemporaryNbdServer.start(device)) {
@@ -87,7 +87,7 @@ record VolumeContent(Masters masters) {
   /// read and the hole punch.
   ///
   /// @return the bytes freed per replica
-  long trim(VolumeInfo volume, ProgressMonitor progress) throws StorageFailure {
+  long trim(VolumeInfo volume, ProgressMonitor progress) throws StorageSystemException {
     var what = "deallocate the zeroed blocks of '%s'".formatted(volume.name());
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid())) {
@@ -96,7 +96,7 @@ record VolumeContent(Masters masters) {
       for (long at = 0; at < device.sizeBytes(); at += geometry.extentBytes()) {
         progress.report(what, at, device.sizeBytes());
         if (progress.isCancelled()) {
-          throw new StorageFailure.Cancelled(
+          throw new StorageSystemException.Cancelled(
               "the trim of '%s' was stopped; nothing is lost".formatted(volume.name()));
         }
         for (var data :
@@ -111,22 +111,22 @@ record VolumeContent(Masters masters) {
     }
   }
 
-  private static List<Extent> allocated(BlockDevice device, long offset, long lengthBytes)
+  private static List<VolumeRange> allocated(BlockDevice device, long offset, long lengthBytes)
       throws IOException {
-    var found = new ArrayList<Extent>();
+    var found = new ArrayList<VolumeRange>();
     device.extents(
         offset,
         lengthBytes,
         (from, length, state) -> {
           if (state != ExtentState.HOLE) {
-            found.add(new Extent(from, length));
+            found.add(new VolumeRange(from, length));
           }
           return true;
         });
     return found;
   }
 
-  private static long punchZeroes(BlockDevice device, Extent data, int blockBytes)
+  private static long punchZeroes(BlockDevice device, VolumeRange data, int blockBytes)
       throws IOException {
     var zeroes = MemorySegment.ofArray(new byte[blockBytes]);
     var block = MemorySegment.ofArray(new byte[blockBytes]);

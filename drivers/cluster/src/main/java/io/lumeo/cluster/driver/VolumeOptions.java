@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,22 +36,22 @@ final class VolumeOptions {
   private VolumeOptions() {}
 
   /// Parses the options of a new volume.
-  static VolumeChange.Options ofNew(Map<String, String> given) throws StorageFailure {
+  static VolumeChange.Options ofNew(Map<String, String> given) throws StorageSystemException {
     VolumeOption.check(ALL, given);
-    var local = PREFER_LOCAL.in(given);
+    var local = PREFER_LOCAL.valueIn(given);
     return new VolumeChange.Options(
-        Integer.parseInt(REPLICAS.in(given)),
-        Integer.parseInt(MIN_REPLICAS.in(given)),
-        Boolean.parseBoolean(THICK.in(given)),
+        Integer.parseInt(REPLICAS.valueIn(given)),
+        Integer.parseInt(MIN_REPLICAS.valueIn(given)),
+        Boolean.parseBoolean(THICK.valueIn(given)),
         local.isEmpty() ? null : local,
-        Boolean.parseBoolean(PINNED.in(given)));
+        Boolean.parseBoolean(PINNED.valueIn(given)));
   }
 
   /// Whether a clone is thick; null to inherit from its source. No other option can differ, because
   /// the extents are shared.
-  static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageFailure {
+  static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageSystemException {
     VolumeOption.check(List.of(THICK), given);
-    return given.isEmpty() ? null : Boolean.valueOf(THICK.in(given));
+    return given.isEmpty() ? null : Boolean.valueOf(THICK.valueIn(given));
   }
 
   /// Formats options in command-line syntax: `replicas=2,thick`.

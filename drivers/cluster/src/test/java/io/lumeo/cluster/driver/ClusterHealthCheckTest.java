@@ -20,9 +20,9 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.ChangeRemedies;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.ChangeRemedyConverter;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.time.Instant;
@@ -134,7 +134,7 @@ class ClusterHealthCheckTest {
         .containsExactly("masters-rolled-back " + POOL);
     assertThat(
             ClusterHealthCheck.of(status(ClusterProblems.rollbackDetected("d1"))).health().state())
-        .isEqualTo(Health.State.FAILED);
+        .isEqualTo(HealthStatus.State.FAILED);
     assertThat(found(ClusterProblems.historyUnconfirmed("d1")))
         .containsExactly("data-unavailable " + POOL);
   }
@@ -151,7 +151,7 @@ class ClusterHealthCheckTest {
     var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
     var inventory =
         new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
-    var advisor = new Advisor(inventory, _ -> fail("nothing is planned"), List.of());
+    var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of());
 
     assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
         .extracting(Problem::code, Problem::subjectId)
@@ -167,11 +167,11 @@ class ClusterHealthCheckTest {
         new ClusterInventory(status).of("c", new Volumes(volumes, 1, false), Instant.EPOCH);
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
-        new Advisor(
+        new RemedyAdvisor(
                 inventory,
                 change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
                 List.of())
-            .withSpaces(
+            .withSnapshotSpace(
                 Map.of(
                     "small", new SnapshotSpace("small", 10, 10),
                     "large", new SnapshotSpace("large", 20, 20),
@@ -181,7 +181,7 @@ class ClusterHealthCheckTest {
         ClusterHealthCheck.of(status).result(advisor, silences).problems().getFirst().remedies();
 
     assertThat(advice)
-        .map(ChangeRemedies::change)
+        .map(ChangeRemedyConverter::toChange)
         .containsExactly(new Change.Delete("large"), null, null);
   }
 
@@ -191,7 +191,7 @@ class ClusterHealthCheckTest {
         status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
     var inventory =
         new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
-    var advisor = new Advisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
+    var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
 
     var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
 

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,11 +36,11 @@ class ClusterViewTest {
       var status = status(List.of(line));
       assertThat(status.isHealthy()).isFalse();
       assertThat(ClusterView.of(status).health())
-          .isNotEqualTo(Health.State.OK)
+          .isNotEqualTo(HealthStatus.State.OK)
           .isEqualTo(new ClusterInventory(status).usage().health().state());
     }
     var noted = ClusterView.of(status(List.of(ClusterProblems.backupRunning())));
-    assertThat(noted.health()).isEqualTo(Health.State.OK);
+    assertThat(noted.health()).isEqualTo(HealthStatus.State.OK);
     assertThat(noted.problems()).isEmpty();
     assertThat(noted.notes()).hasSize(1);
   }
@@ -68,11 +68,11 @@ class ClusterViewTest {
 
   @Test
   void aClusterIsNotCalledOkWhileADatanodeIsSilent() {
-    assertThat(ClusterView.of(status(List.of())).health()).isEqualTo(Health.State.OK);
+    assertThat(ClusterView.of(status(List.of())).health()).isEqualTo(HealthStatus.State.OK);
 
     var view = ClusterView.of(status(List.of(ClusterProblems.heartbeatsMissing("d2", "m"))));
 
-    assertThat(view.health()).isEqualTo(Health.State.DEGRADED);
+    assertThat(view.health()).isEqualTo(HealthStatus.State.DEGRADED);
     assertThat(view.healthReason()).startsWith("d2 is not responding");
   }
 

@@ -18,7 +18,7 @@ public record BackupName(String group, long sequence, String reason, PlanId plan
 
   static Optional<BackupName> parse(String fileName) {
     var found = FORM.matcher(fileName);
-    if (!found.matches() || !PlanId.isOne(found.group(4)) || found.group(2).length() > 18) {
+    if (!found.matches() || !PlanId.isValid(found.group(4)) || found.group(2).length() > 18) {
       return Optional.empty();
     }
     return Optional.of(
@@ -50,7 +50,7 @@ public record BackupName(String group, long sequence, String reason, PlanId plan
     var horizon = now.minus(Duration.ofDays(days));
     return ours.stream()
         .skip(kept)
-        .filter(backup -> backup.plan().moment().isBefore(horizon))
+        .filter(backup -> backup.plan().timestamp().isBefore(horizon))
         .map(BackupName::fileName)
         .toList();
   }

@@ -4,9 +4,9 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.GroupRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.Outcome;
-import io.lumeo.storage.plan.StateFiles;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -27,21 +27,21 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
 
   /// Prunes, and adds the result to a change's outcome. A failure to prune does not fail the
   /// change.
-  public Outcome removeAfter(Outcome outcome, GroupRow group) {
+  public PlanOutcome removeAfter(PlanOutcome outcome, GroupRow group) {
     try {
       var mark = marks.resolve(group.uuid());
       if (isFresh(mark)) {
         return outcome;
       }
-      StateFiles.write(mark, "");
+      StateFileWriter.write(mark, "");
       Files.getFileAttributeView(mark, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
           .setTimes(FileTime.from(clock.instant()), null, null);
       int removed = remove(group.name());
       return removed == 0
           ? outcome
-          : outcome.alsoWith("%d old backups of %s removed".formatted(removed, group.name()));
-    } catch (StorageFailure | IOException e) {
-      return outcome.alsoWith("cannot remove old backups: " + e.getMessage());
+          : outcome.withEffect("%d old backups of %s removed".formatted(removed, group.name()));
+    } catch (StorageSystemException | IOException e) {
+      return outcome.withEffect("cannot remove old backups: " + e.getMessage());
     }
   }
 
@@ -54,7 +54,7 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
     return !now.isBefore(last) && now.isBefore(last.plus(LOOKED_FOR_EVERY));
   }
 
-  private int remove(String group) throws StorageFailure {
+  private int remove(String group) throws StorageSystemException {
     var directory = rules.backupDirectory();
     var listed = host.run(HostCommand.of("ls", "-1", "--", directory.toString()));
     var old =

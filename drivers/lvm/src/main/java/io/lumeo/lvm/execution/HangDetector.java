@@ -4,7 +4,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.StorageSystemException.Unreachable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 

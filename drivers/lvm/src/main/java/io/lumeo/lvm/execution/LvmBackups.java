@@ -3,7 +3,7 @@ package io.lumeo.lvm.execution;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.SettingsReader;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,8 +32,8 @@ public record LvmBackups(
 
   /// Reads the backup status of a host.
   ///
-  /// @throws StorageFailure if LVM's configuration cannot be read
-  public static LvmBackups read(HostCommands host) throws StorageFailure {
+  /// @throws StorageSystemException if LVM's configuration cannot be read
+  public static LvmBackups read(HostCommands host) throws StorageSystemException {
     var settings =
         SettingsReader.parse(
             host.expectSuccess(
@@ -47,7 +47,7 @@ public record LvmBackups(
 
   /// A missing directory counts as empty.
   private static Map<String, Long> sequences(HostCommands host, String directory)
-      throws StorageFailure {
+      throws StorageSystemException {
     var grep =
         HostCommand.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", directory);
     var sequences = new HashMap<String, Long>();
@@ -60,7 +60,7 @@ public record LvmBackups(
     return sequences;
   }
 
-  private static int files(HostCommands host, String directory) throws StorageFailure {
+  private static int files(HostCommands host, String directory) throws StorageSystemException {
     var listed = host.run(HostCommand.of("find", directory, "-name", "*.vg").withTimeout(DEADLINE));
     return (int) listed.stdout().lines().filter(line -> !line.isBlank()).count();
   }

@@ -2,12 +2,12 @@ package io.lumeo.lvm.execution;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -55,7 +55,7 @@ enum LvmError {
   /// @param what the title of the failed step
   /// @param said the command's last error line
   /// @param extentBytes the volume group's extent size
-  static StorageFailure failure(String stderr, String what, String said, long extentBytes) {
+  static StorageSystemException failure(String stderr, String what, String said, long extentBytes) {
     var error = of(stderr);
     var text = "%s failed: %s".formatted(what, HumanFormat.sanitize(said));
     return switch (error) {

@@ -16,16 +16,16 @@ import io.lumeo.lvm.plan.Step;
 import io.lumeo.lvm.report.GroupRow;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Partial;
-import io.lumeo.storage.StorageFailure.TimedOut;
-import io.lumeo.storage.StorageFailure.Unreachable;
-import io.lumeo.storage.plan.Difference;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.StepFailed;
-import io.lumeo.storage.plan.StepRunner;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.PartiallyApplied;
+import io.lumeo.storage.StorageSystemException.TimedOut;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.plan.SizeDiff;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.StepFailedException;
+import io.lumeo.storage.plan.PlanStepRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,7 +39,7 @@ import java.util.TreeMap;
 /// Runs the steps of one plan as commands on a host. Each step is verified against the host's
 /// state, which takes precedence over the exit status. After a timeout the result is unknown. Not
 /// thread-safe.
-public final class LvmStepRunner implements StepRunner<Step> {
+public final class LvmStepRunner implements PlanStepRunner<Step> {
   /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
   /// briefly.
   public static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
@@ -48,7 +48,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
 
   private final CommandRunner commands;
   private final LvmReader reader;
-  private final Draft<Step> draft;
+  private final ExecutablePlan<Step> draft;
   private final HostState before;
   private final List<String> output = new ArrayList<>();
   private HostState now;
@@ -63,7 +63,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   private boolean sawError;
 
   /// @param before the initial host state, read while holding the volume group's lock
-  public LvmStepRunner(CommandRunner commands, LvmReader reader, Draft<Step> draft, HostState before) {
+  public LvmStepRunner(CommandRunner commands, LvmReader reader, ExecutablePlan<Step> draft, HostState before) {
     this.commands = commands;
     this.reader = reader;
     this.draft = draft;
@@ -73,12 +73,12 @@ public final class LvmStepRunner implements StepRunner<Step> {
 
   /// Rereads only the state that this plan's conditions need.
   @Override
-  public void look() throws StorageFailure {
+  public void refresh() throws StorageSystemException {
     look(draft.steps().stream().map(Step::done).toList());
   }
 
   /// Reads what these conditions need: LVM's report and the contents of some volumes.
-  private void look(List<Condition> conditions) throws StorageFailure {
+  private void look(List<Condition> conditions) throws StorageSystemException {
     var volumes = toProbe(conditions);
     boolean isOfContents = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
     now = isOfContents ? reader.withContents(now, volumes) : reader.again(before, volumes);
@@ -102,23 +102,23 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public boolean isRepeated(Step step) {
+  public boolean isRerunOnResume(Step step) {
     return step.isRepeated();
   }
 
   @Override
-  public boolean canBeTakenBack(Step step) {
+  public boolean isReversible(Step step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean isHarmless(Step step) {
+  public boolean needsNoUndo(Step step) {
     return step.harmless();
   }
 
   /// A started file system growth must be finished, even as the plan's only step.
   @Override
-  public boolean isToBeEnded(Step step) {
+  public boolean mustComplete(Step step) {
     return step.fills();
   }
 
@@ -133,21 +133,21 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public boolean isToBeSeen(Step step) {
+  public boolean hasVisibleEffect(Step step) {
     return step.done() instanceof Condition.Made made ? made.find(now).isPresent() : isDone(step);
   }
 
   @Override
-  public boolean isMoot() {
+  public boolean isObsolete() {
     return !draft.volumes().isEmpty()
         && draft.volumes().stream().allMatch(v -> now.report().volume(v).isEmpty())
-        && made().isEmpty();
+        && createdVolumes().isEmpty();
   }
 
   /// A destructive step is checked against fresh state, even if only a backup has run since the
   /// last read.
   @Override
-  public Optional<String> hindrance(Step step) throws StorageFailure {
+  public Optional<String> blockingReason(Step step) throws StorageSystemException {
     boolean isSeen =
         (step.isDestructive() ? newest : fresh)
             && now.contents().keySet().containsAll(toProbe(step.requires()));
@@ -168,11 +168,11 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public void run(Step step, ProgressMonitor progress) throws StepFailed, StorageFailure {
+  public void run(Step step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
     if (step.isPreparation()) {
       return;
     }
-    fresh = fresh && (step.harmless() || isToBeEnded(step));
+    fresh = fresh && (step.harmless() || mustComplete(step));
     newest = false;
     Optional<CommandResult> result;
     try {
@@ -180,7 +180,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
       boolean again = step.harmless() && !isGood(step, first) && prepare(step);
       result = Optional.of(again ? commands.run(command(step, progress)) : first);
     } catch (HostCommandException.NotStarted e) {
-      throw new StepFailed(
+      throw new StepFailedException(
           new CommandFailed("cannot %s: %s".formatted(step.title(), e.getMessage()), e));
     } catch (HostCommandException e) {
       result = resultUnseen(step, e);
@@ -202,7 +202,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
-  private boolean prepare(Step failed) throws HostCommandException, InterruptedException, StepFailed {
+  private boolean prepare(Step failed) throws HostCommandException, InterruptedException, StepFailedException {
     int index = draft.steps().indexOf(failed);
     if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
       return false;
@@ -210,7 +210,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     var step = draft.steps().get(index - 1);
     var result = commands.run(HostCommand.of(step.arguments()).withTimeout(step.deadline()));
     if (!isGood(step, result)) {
-      throw new StepFailed(failure(step, result));
+      throw new StepFailedException(failure(step, result));
     }
     return true;
   }
@@ -227,12 +227,12 @@ public final class LvmStepRunner implements StepRunner<Step> {
 
   /// A command that timed out or was cut off may have succeeded.
   private Optional<CommandResult> resultUnseen(Step step, HostCommandException failure)
-      throws StorageFailure {
+      throws StorageSystemException {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
             .formatted(what(), step.title(), failure.getMessage());
     if (failure instanceof HostCommandException.TimedOut && !step.isRepeated()) {
-      look();
+      refresh();
       if (isDone(step)) {
         return Optional.empty();
       }
@@ -242,11 +242,11 @@ public final class LvmStepRunner implements StepRunner<Step> {
         : new TimedOut(text);
   }
 
-  private void check(Step step, CommandResult result) throws StepFailed, StorageFailure {
+  private void check(Step step, CommandResult result) throws StepFailedException, StorageSystemException {
     boolean saysYes = isGood(step, result);
     if (step.done() instanceof Condition.Repeated) {
       if (!saysYes) {
-        throw new StepFailed(failure(step, result));
+        throw new StepFailedException(failure(step, result));
       }
       // Skips echoed input, and backups, whose file is reported.
       if (step.input().isEmpty() && backup(step).isEmpty()) {
@@ -262,11 +262,11 @@ public final class LvmStepRunner implements StepRunner<Step> {
     look(List.of(step.done()));
     boolean isSo = step.done().holds(now);
     if (!saysYes && (!isSo || step.done() instanceof Condition.Made)) {
-      throw new StepFailed(failure(step, result));
+      throw new StepFailedException(failure(step, result));
     }
     sawError |= !saysYes;
     if (!isSo) {
-      throw new StepFailed(
+      throw new StepFailedException(
           new CommandFailed(
               "%s reported success, but the postcondition (%s) does not hold; %s"
                   .formatted(
@@ -280,7 +280,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     }
   }
 
-  private StorageFailure failure(Step step, CommandResult result) {
+  private StorageSystemException failure(Step step, CommandResult result) {
     long extentBytes =
         now.report()
             .group(draft.plan().pool())
@@ -290,7 +290,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public void takeBack(Step step) throws StorageFailure {
+  public void rollBack(Step step) throws StorageSystemException {
     fresh = false;
     var undo = HostCommand.of(step.undo()).withTimeout(step.deadline());
     var result = new HostCommands(commands).run(undo);
@@ -298,9 +298,9 @@ public final class LvmStepRunner implements StepRunner<Step> {
         && made.kind() == Condition.Kind.CLASSIC_SNAPSHOT) {
       removeLeftoverRealDevice();
     }
-    look();
-    if (isToBeSeen(step)) {
-      throw new Partial(
+    refresh();
+    if (hasVisibleEffect(step)) {
+      throw new PartiallyApplied(
           ("%s is partially applied, and rolling back a step (%s) failed: %s; the plan can"
               + " still be finished")
               .formatted(what(), step.done().words(), HumanFormat.sanitize(result.errorLine())),
@@ -310,7 +310,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
 
   /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
   /// behind, which blocks deactivating the group. The kernel removes none that is in use.
-  private void removeLeftoverRealDevice() throws StorageFailure {
+  private void removeLeftoverRealDevice() throws StorageSystemException {
     var origin = now.report().volume(draft.plan().change().subject());
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
@@ -319,7 +319,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public Optional<String> damage() throws StorageFailure {
+  public Optional<String> checkForDamage() throws StorageSystemException {
     if (draft.steps().stream().noneMatch(step -> step.isDestructive() && !step.harmless())) {
       return Optional.empty();
     }
@@ -356,7 +356,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   /// LVM's report shows a thin volume as removed even if its pool has rejected the deletion.
-  private Optional<String> rejectedTransaction() throws StorageFailure {
+  private Optional<String> rejectedTransaction() throws StorageSystemException {
     var pools =
         draft.volumes().stream()
             .flatMap(uuid -> before.report().volume(uuid).stream())
@@ -380,7 +380,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public Collection<String> made() {
+  public Collection<String> createdVolumes() {
     var made = new ArrayList<String>();
     for (var step : draft.steps()) {
       if (step.done() instanceof Condition.Made condition) {
@@ -404,8 +404,8 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public Difference difference() {
-    return Difference.between(sizes(before), sizes(now));
+  public SizeDiff difference() {
+    return SizeDiff.between(sizes(before), sizes(now));
   }
 
   private SortedMap<String, Long> sizes(HostState look) {
@@ -413,7 +413,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     look.report()
         .group(draft.plan().pool())
         .ifPresent(group -> {
-          sizes.put(Difference.SEQUENCE, group.group().sequence());
+          sizes.put(SizeDiff.SEQUENCE, group.group().sequence());
           for (var volume : group.volumes()) {
             if (!volume.hidden()) {
               sizes.put(volume.uuid(), volume.sizeBytes());

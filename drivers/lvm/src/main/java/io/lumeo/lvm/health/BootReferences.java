@@ -8,7 +8,7 @@ import io.lumeo.lvm.inventory.ContentReader;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.plan.Step;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -36,8 +36,8 @@ public record BootReferences(CommandCache cache) {
 
   /// Returns the references that match more than one volume at boot, by volume uuid.
   ///
-  /// @throws StorageFailure if a command cannot be run
-  public Map<String, String> ambiguous(HostState state) throws StorageFailure {
+  /// @throws StorageSystemException if a command cannot be run
+  public Map<String, String> ambiguous(HostState state) throws StorageSystemException {
     var found = new HashMap<String, String>();
     for (var group : state.report().groups()) {
       var origins =
@@ -68,8 +68,8 @@ public record BootReferences(CommandCache cache) {
   /// Returns a reference such as `LABEL=data in /etc/fstab`; empty if there is none or the volume
   /// is unreadable.
   ///
-  /// @throws StorageFailure if a command cannot be run
-  public Optional<String> of(VolumeRow volume) throws StorageFailure {
+  /// @throws StorageSystemException if a command cannot be run
+  public Optional<String> of(VolumeRow volume) throws StorageSystemException {
     var device = volume.path();
     if (device == null || !ContentReader.canBeProbed(volume)) {
       return Optional.empty();

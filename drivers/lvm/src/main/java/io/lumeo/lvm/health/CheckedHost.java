@@ -10,7 +10,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +20,12 @@ import java.util.Optional;
 /// A host's state and its inventory, indexed by uuid for the checks: it may have thousands of
 /// volumes.
 public record CheckedHost(
-    Advisor advisor,
+    RemedyAdvisor advisor,
     HostState state,
     Map<String, VolumeRow> rows,
     Map<String, Volume> volumes,
     Map<String, List<Volume>> volumesByPool) {
-  public static CheckedHost of(Advisor advisor, HostState state) {
+  public static CheckedHost of(RemedyAdvisor advisor, HostState state) {
     // A copied group has the volume uuids of its original.
     var volumes = advisor.inventory().volumes();
     return new CheckedHost(
@@ -47,14 +47,14 @@ public record CheckedHost(
 
   /// LVM's report of the volume group that is, or contains, the given pool.
   public LvmReport.Group group(Pool pool) {
-    return state.report().group(inventory().outermost(pool).uuid()).orElseThrow();
+    return state.report().group(inventory().rootPool(pool).uuid()).orElseThrow();
   }
 
   /// The extent size of a volume's volume group; 0 if unknown.
   long extentBytes(Volume volume) {
     return inventory()
         .pool(volume.pool())
-        .map(pool -> inventory().outermost(pool).unitBytes())
+        .map(pool -> inventory().rootPool(pool).unitBytes())
         .orElse(0L);
   }
 
@@ -68,11 +68,11 @@ public record CheckedHost(
 
   /// Returns a remedy that runs a read-only command on this host.
   Remedy look(String command) {
-    return advisor.look(command);
+    return advisor.inspect(command);
   }
 
   /// Returns remedies that run a maintenance task on a volume group, pool or volume.
-  List<Remedy> maintain(String uuid, Change.Maintenance task) {
+  List<Remedy> maintain(String uuid, Change.MaintenanceTask task) {
     return advisor.propose(new Change.Maintain(uuid, task));
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.lvm.health;
 import io.lumeo.lvm.execution.LvmBackups;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.report.LvmWarning;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ public record Checkup(
   /// Runs the LVM-specific checks.
   ///
   /// @param advisor the advisor for the inventory of this state
-  public CheckResult diagnose(Advisor advisor) {
+  public HealthCheckResult diagnose(RemedyAdvisor advisor) {
     var host = CheckedHost.of(advisor, state);
     var problems = new ProblemCollector(advisor.inventory());
     new ThinPoolChecks(host, problems).run();

@@ -11,7 +11,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.health.ProblemCollector;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -49,7 +49,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           ProblemCode.DEVICE_GROWN,
           path,
           sizes(device),
-          host.maintain(group.get().uuid(), Maintenance.RESIZE));
+          host.maintain(group.get().uuid(), MaintenanceTask.RESIZE));
     }
     if (!device.allocatable() && device.freeBytes() > 0) {
       problems.add(
@@ -226,7 +226,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
   /// Proposes rewriting the metadata from another copy, if LVM has found one.
   private List<Remedy> rewrite(String path) {
     return groupOf(path)
-        .map(group -> host.maintain(group.uuid(), Maintenance.METADATA))
+        .map(group -> host.maintain(group.uuid(), MaintenanceTask.METADATA))
         .orElseGet(() ->
             List.of(
                 host.look(LIST_DEVICES),

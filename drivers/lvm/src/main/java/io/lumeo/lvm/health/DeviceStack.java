@@ -6,7 +6,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.DeviceRow;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,18 +67,18 @@ public record DeviceStack(HostCommands host) {
   /// Returns the detected faults.
   ///
   /// @param warnings receives a message if the devices cannot be queried
-  /// @throws StorageFailure if the host is unreachable or a command times out
-  public List<Fault> faults(LvmReport report, List<String> warnings) throws StorageFailure {
+  /// @throws StorageSystemException if the host is unreachable or a command times out
+  public List<Fault> faults(LvmReport report, List<String> warnings) throws StorageSystemException {
     var paths = report.devices().filter(device -> !device.missing()).map(DeviceRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
-    } catch (StorageFailure.CommandFailed | InvalidJsonException unknown) {
+    } catch (StorageSystemException.CommandFailed | InvalidJsonException unknown) {
       warnings.add("cannot inspect the devices below the physical volumes: " + unknown.getMessage());
       return List.of();
     }
   }
 
-  private List<Layer> layers(List<String> paths) throws StorageFailure, InvalidJsonException {
+  private List<Layer> layers(List<String> paths) throws StorageSystemException, InvalidJsonException {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
@@ -99,7 +99,7 @@ public record DeviceStack(HostCommands host) {
     return Json.at(tree, field) instanceof List<?> devices ? devices.stream() : Stream.empty();
   }
 
-  private List<Fault> faultsOf(List<Layer> layers) throws StorageFailure {
+  private List<Fault> faultsOf(List<Layer> layers) throws StorageSystemException {
     var states = new HashMap<String, String>();
     var files = layers.stream().map(Layer::stateFile).filter(file -> !file.isEmpty()).toList();
     if (!files.isEmpty()) {

@@ -5,12 +5,12 @@ import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.health.Health.State;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.HealthStatus.State;
+import io.lumeo.storage.naming.VolumeTags;
 import org.jspecify.annotations.Nullable;
 
-/// Derives the [Health] of volume groups, pools and volumes: state, reason and remedies. Kernel
+/// Derives the [HealthStatus] of volume groups, pools and volumes: state, reason and remedies. Kernel
 /// status takes precedence over LVM's report.
 public final class Diagnosis {
   private Diagnosis() {}
@@ -18,10 +18,10 @@ public final class Diagnosis {
   /// A group's health.
   ///
   /// @param systemId the host's own system id
-  public static Health of(GroupRow group, String systemId) {
+  public static HealthStatus of(GroupRow group, String systemId) {
     var name = group.name();
     if (group.exported()) {
-      return new Health(
+      return new HealthStatus(
           State.UNKNOWN,
           "volume group %s is exported".formatted(name),
           RemedyAction.RUN_PROGRAM
@@ -29,13 +29,13 @@ public final class Diagnosis {
               .withInstruction("run `{command}` to use it on this host"));
     }
     if (isForeign(group, systemId)) {
-      return new Health(
+      return new HealthStatus(
           State.UNKNOWN,
           "volume group %s belongs to the host with system ID %s".formatted(name, group.systemId()),
           Remedy.manual("it can only be viewed from this host"));
     }
     if (group.partial()) {
-      return new Health(
+      return new HealthStatus(
           State.DEGRADED,
           "volume group %2$s is missing %1$d of its devices, and their data is unreadable"
               .formatted(Math.max(1, group.missingDevices()), name),
@@ -47,7 +47,7 @@ public final class Diagnosis {
               .of("lvmdevices --check")
               .withInstruction("an attached device may be missing from LVM's devices file: `{command}`"));
     }
-    return Health.ok();
+    return HealthStatus.ok();
   }
 
   public static boolean isForeign(GroupRow group, String systemId) {
@@ -55,11 +55,11 @@ public final class Diagnosis {
   }
 
   /// A thin pool's health.
-  public static Health ofPool(VolumeRow pool, @Nullable TargetStatus status) {
+  public static HealthStatus ofPool(VolumeRow pool, @Nullable TargetStatus status) {
     var name = pool.fullName();
     return switch (status) {
       case TargetStatus.Failed failed ->
-          new Health(
+          new HealthStatus(
               State.FAILED,
               "the kernel has marked pool %s as failed (%s)".formatted(name, failed.word()),
               RemedyAction.REPAIR_LVM_POOL
@@ -70,7 +70,7 @@ public final class Diagnosis {
     };
   }
 
-  private static Health ofRunning(VolumeRow pool, TargetStatus.ThinPool status) {
+  private static HealthStatus ofRunning(VolumeRow pool, TargetStatus.ThinPool status) {
     var name = pool.fullName();
     if (status.mode() == TargetStatus.ThinPool.Mode.READ_ONLY) {
       return status.needsCheck()
@@ -79,7 +79,7 @@ public final class Diagnosis {
               "pool %s is read-only and needs a metadata check".formatted(name),
               "unmount its volumes, deactivate it",
               name)
-          : new Health(
+          : new HealthStatus(
               State.READ_ONLY,
               "pool %s is read-only because its metadata is full or could not be written"
                   .formatted(name),
@@ -88,7 +88,7 @@ public final class Diagnosis {
                   .withInstruction("extend the metadata with `{command}`"));
     }
     if (status.mode() == TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE) {
-      return new Health(
+      return new HealthStatus(
           State.OUT_OF_SPACE,
           "pool %s is out of data space and writes %s"
               .formatted(name, status.errorsWhenFull() ? "fail" : "wait, then fail"),
@@ -103,28 +103,28 @@ public final class Diagnosis {
           "at the next opportunity, deactivate it",
           name);
     }
-    return pool.healthStatus().equals("partial") ? partial(pool) : Health.ok();
+    return pool.healthStatus().equals("partial") ? partial(pool) : HealthStatus.ok();
   }
 
-  private static Health ofReported(VolumeRow pool) {
+  private static HealthStatus ofReported(VolumeRow pool) {
     var name = pool.fullName();
     return switch (pool.healthStatus()) {
       case "failed", "error" ->
-          new Health(
+          new HealthStatus(
               State.FAILED,
               "pool %s has failed".formatted(name),
               RemedyAction.REPAIR_LVM_POOL
                   .of(name)
                   .withInstruction("deactivate it, then run `{command}`"));
       case "out_of_data" ->
-          new Health(
+          new HealthStatus(
               State.OUT_OF_SPACE,
               "pool %s is out of data space".formatted(name),
               RemedyAction.EXTEND_POOL_DATA
                   .of(name, "+SIZE")
                   .withInstruction("extend it with `{command}`"));
       case "metadata_read_only" ->
-          new Health(
+          new HealthStatus(
               State.READ_ONLY,
               "the metadata of pool %s is read-only".formatted(name),
               RemedyAction.EXTEND_POOL_METADATA
@@ -134,7 +134,7 @@ public final class Diagnosis {
       default ->
           pool.active()
               ? checked(pool)
-              : new Health(
+              : new HealthStatus(
                   State.UNKNOWN,
                   "pool %s is inactive, so its usage is unknown".formatted(name),
                   RemedyAction.ACTIVATE_VOLUME
@@ -143,22 +143,22 @@ public final class Diagnosis {
     };
   }
 
-  private static Health checked(VolumeRow pool) {
+  private static HealthStatus checked(VolumeRow pool) {
     return pool.checkNeeded().isYes()
         ? needsCheck(
             State.DEGRADED,
             "pool %s needs a metadata check".formatted(pool.fullName()),
             "deactivate it",
             pool.fullName())
-        : Health.ok();
+        : HealthStatus.ok();
   }
 
   /// A volume's health.
-  public static Health ofVolume(VolumeRow volume, @Nullable TargetStatus status) {
+  public static HealthStatus ofVolume(VolumeRow volume, @Nullable TargetStatus status) {
     var name = volume.fullName();
     // First, since the kernel reports the origin of a failed merge like an invalid snapshot.
     if (volume.mergeFailed()) {
-      return new Health(
+      return new HealthStatus(
           State.FAILED,
           "the merge %s %s has failed".formatted(volume.isClassicSnapshot() ? "of" : "into", name),
           Remedy.manual("check the kernel log before writing to it"));
@@ -168,14 +168,14 @@ public final class Diagnosis {
             && store.usedBytes() > store.storeBytes()
             && volume.isClassicSnapshot())
         || volume.snapshotInvalid()) {
-      return new Health(
+      return new HealthStatus(
           State.INVALID,
           "snapshot %s has overflowed and its content is lost".formatted(name),
           removal(volume),
           Remedy.manual("use a larger store for the next snapshot"));
     }
     if (status instanceof TargetStatus.Failed failed) {
-      return new Health(
+      return new HealthStatus(
           State.FAILED,
           "the kernel has marked %s as failed (%s)".formatted(name, failed.word()),
           Remedy.manual("check its pool and devices"));
@@ -185,7 +185,7 @@ public final class Diagnosis {
       return partial(volume);
     }
     if (volume.suspended().isYes()) {
-      return new Health(
+      return new HealthStatus(
           State.DEGRADED,
           "%s is suspended and all writes are blocked".formatted(name),
           RemedyAction.RUN_PROGRAM
@@ -193,7 +193,7 @@ public final class Diagnosis {
               .withInstruction("find out what suspended it, or run `{command}`"));
     }
     if (isMerging(volume)) {
-      return new Health(
+      return new HealthStatus(
           State.DEGRADED,
           "%s is being merged into its origin, or will be when the origin is next activated"
               .formatted(name));
@@ -203,7 +203,7 @@ public final class Diagnosis {
 
   /// Lumeo removes only volumes that it created.
   private static Remedy removal(VolumeRow volume) {
-    return volume.tags().contains(OwnTags.MANAGED)
+    return volume.tags().contains(VolumeTags.MANAGED)
         ? RemedyAction.DELETE_SNAPSHOT
             .of(volume.fullName())
             .withInstruction("remove it with `{command}`")
@@ -214,24 +214,24 @@ public final class Diagnosis {
     return volume.hidden() && (volume.merging() || volume.attributes().isMergingSnapshot());
   }
 
-  private static Health ofRedundancy(VolumeRow volume) {
+  private static HealthStatus ofRedundancy(VolumeRow volume) {
     var name = volume.fullName();
     return switch (volume.healthStatus()) {
-      case "", "unknown", "writemostly" -> Health.ok();
+      case "", "unknown", "writemostly" -> HealthStatus.ok();
       case "mismatches exist" ->
-          new Health(
+          new HealthStatus(
               State.DEGRADED,
               "the RAID images of %s differ".formatted(name),
               RemedyAction.RUN_PROGRAM
                   .of("lvchange --syncaction repair %s".formatted(name))
                   .withInstruction("run `{command}`"));
       case "failed", "error" ->
-          new Health(
+          new HealthStatus(
               State.FAILED,
               "%s has failed".formatted(name),
               Remedy.manual("check its pool and devices"));
       default ->
-          new Health(
+          new HealthStatus(
               State.DEGRADED,
               "a device of %s was unavailable (%s)".formatted(name, volume.healthStatus()),
               RemedyAction.RUN_PROGRAM
@@ -243,16 +243,16 @@ public final class Diagnosis {
     };
   }
 
-  private static Health partial(VolumeRow volume) {
+  private static HealthStatus partial(VolumeRow volume) {
     boolean redundant = volume.layout().stream().anyMatch(Diagnosis::isRedundant);
     return redundant
-        ? new Health(
+        ? new HealthStatus(
             State.DEGRADED,
             "a device of %s is missing and redundancy is reduced".formatted(volume.fullName()),
             RemedyAction.RUN_PROGRAM
                 .of("lvconvert --repair %s".formatted(volume.fullName()))
                 .withInstruction("reattach the device, or run `{command}`"))
-        : new Health(
+        : new HealthStatus(
             State.FAILED,
             "a device of %s is missing and its data is unreadable"
                 .formatted(volume.fullName()),
@@ -266,8 +266,8 @@ public final class Diagnosis {
 
   /// LVM checks a pool's metadata on activation, but on Debian 12 it clears the needs-check flag of
   /// consistent metadata only on request.
-  private static Health needsCheck(State state, String reason, String first, String name) {
-    return new Health(
+  private static HealthStatus needsCheck(State state, String reason, String first, String name) {
+    return new HealthStatus(
         state,
         reason,
         RemedyAction.RUN_PROGRAM

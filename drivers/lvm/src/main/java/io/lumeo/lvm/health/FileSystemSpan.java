@@ -3,7 +3,7 @@ package io.lumeo.lvm.health;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,8 +67,8 @@ public final class FileSystemSpan {
   /// Returns the readable sizes in bytes. Queries are batched, since each command costs three
   /// processes and possibly a round trip; those without a result are retried individually.
   ///
-  /// @throws StorageFailure if the host is unreachable or a command times out
-  public static Map<Query, Long> ask(HostCommands host, List<Query> queries) throws StorageFailure {
+  /// @throws StorageSystemException if the host is unreachable or a command times out
+  public static Map<Query, Long> ask(HostCommands host, List<Query> queries) throws StorageSystemException {
     var sizes = new HashMap<>(fromSuperblocks(host, queries));
     var byTool =
         queries.stream()
@@ -89,7 +89,7 @@ public final class FileSystemSpan {
   }
 
   private static Map<Query, Long> fromSuperblocks(HostCommands host, List<Query> queries)
-      throws StorageFailure {
+      throws StorageSystemException {
     var onDevices = queries.stream().filter(query -> !query.isMountPoint()).toList();
     if (onDevices.size() < MANY) {
       return Map.of();
@@ -111,7 +111,7 @@ public final class FileSystemSpan {
   /// `find` prints each path, then runs the tool on it. The tool's output includes an untrusted
   /// label, so if a path appears twice the whole output is rejected.
   private static Map<Query, Long> together(HostCommands host, List<Query> queries)
-      throws StorageFailure {
+      throws StorageSystemException {
     var arguments = new ArrayList<>(List.of("find"));
     queries.forEach(query -> arguments.add(query.path()));
     arguments.addAll(List.of("-maxdepth", "0", "-print", "-exec"));
@@ -122,7 +122,7 @@ public final class FileSystemSpan {
       var output = host.run(HostCommand.of(arguments).withTimeout(BATCH_DEADLINE)).stdout();
       var byPath = queries.stream().collect(Collectors.toMap(Query::path, q -> q, (a, b) -> a));
       return sizes(output, byPath);
-    } catch (StorageFailure.CommandFailed noFind) {
+    } catch (StorageSystemException.CommandFailed noFind) {
       return Map.of();
     }
   }
@@ -148,11 +148,11 @@ public final class FileSystemSpan {
   }
 
   /// Returns empty if the tool is missing or fails.
-  private static OptionalLong alone(HostCommands host, Query query) throws StorageFailure {
+  private static OptionalLong alone(HostCommands host, Query query) throws StorageSystemException {
     try {
       var result = host.run(query.command());
       return result.succeeded() ? query.parse(result.stdout()) : OptionalLong.empty();
-    } catch (StorageFailure.CommandFailed noSuchTool) {
+    } catch (StorageSystemException.CommandFailed noSuchTool) {
       return OptionalLong.empty();
     }
   }

@@ -7,7 +7,7 @@ import static io.lumeo.problem.Remedy.manual;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import java.util.List;
 
@@ -29,7 +29,7 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   private void health(Pool group) {
-    if (group.health().state() == Health.State.UNKNOWN) {
+    if (group.health().state() == HealthStatus.State.UNKNOWN) {
       problems.add(
           ProblemCode.GROUP_NOT_USABLE,
           group,
@@ -39,7 +39,7 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
               manual(
                   "To use it here, export it on its owning host and import it on this one;"
                       + " see vgimport(8).")));
-      problems.ruleOut(ProblemCode.GROUP_CANNOT_EXTEND, group.uuid());
+      problems.exempt(ProblemCode.GROUP_CANNOT_EXTEND, group.uuid());
     }
   }
 
@@ -81,7 +81,7 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
     group
         .traits()
         .snapshotNames()
-        .whyNoRoom()
+        .lengthProblem()
         .ifPresent(reason ->
             problems.add(
                 ProblemCode.GROUP_NAME_TOO_LONG,

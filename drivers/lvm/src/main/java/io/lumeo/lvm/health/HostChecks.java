@@ -9,7 +9,7 @@ import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.health.ProblemCollector;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.util.List;
 
 /// Host-wide LVM health checks: dmeventd, metadata backups and unfinished moves.
@@ -34,7 +34,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
     var settings = host.state().settings();
     boolean wanted =
         settings.snapshots().on()
-            || host.inventory().pools().stream().anyMatch(pool -> pool.selfExtension() != null);
+            || host.inventory().pools().stream().anyMatch(pool -> pool.autoExtend() != null);
     if (!wanted || (settings.monitoring() && settings.monitorAlive())) {
       return;
     }
@@ -94,7 +94,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
             : ("the metadata backup of volume group %s is at sequence %d, but the current"
                 + " sequence is %d")
                 .formatted(group.name(), sequence, group.sequence()),
-        host.maintain(group.uuid(), Maintenance.BACKUP));
+        host.maintain(group.uuid(), MaintenanceTask.BACKUP));
   }
 
   private void moves(Pool group) {

@@ -6,12 +6,12 @@ import static io.lumeo.problem.Remedy.manual;
 import io.lumeo.lvm.inventory.LvmSettings;
 import io.lumeo.lvm.plan.CowStore;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +44,7 @@ record SnapshotChecks(
 
   private void classic(Volume snapshot) {
     var state = snapshot.health().state();
-    if (state == Health.State.INVALID || state == Health.State.FAILED) {
+    if (state == HealthStatus.State.INVALID || state == HealthStatus.State.FAILED) {
       problems.add(ProblemCode.SNAPSHOT_INVALID, snapshot, snapshot.health().reason(), List.of());
       return;
     }
@@ -57,19 +57,19 @@ record SnapshotChecks(
         .ifPresent(origin -> ofThin(snapshot, origin));
   }
 
-  private void store(Volume snapshot, Usage store) {
+  private void store(Volume snapshot, SpaceUsage store) {
     long extent = host.extentBytes(snapshot);
     long largest =
         extent == 0 ? 0 : CowStore.of(host.row(snapshot.uuid()), extent).largestExtents() * extent;
     if (largest > 0 && store.sizeBytes() >= largest) {
       // Every block of the origin fits into it.
-      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
+      problems.exempt(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
     } else {
       notExtended(snapshot, store, largest);
     }
   }
 
-  private void notExtended(Volume snapshot, Usage store, long largest) {
+  private void notExtended(Volume snapshot, SpaceUsage store, long largest) {
     boolean monitored = host.row(snapshot.uuid()).monitored();
     var settings = host.state().settings();
     if (settings.snapshots().on() && settings.monitorAlive() && monitored) {
@@ -78,7 +78,7 @@ record SnapshotChecks(
     var name = name(snapshot);
     var advice =
         settings.snapshots().on()
-            ? host.maintain(snapshot.uuid(), Maintenance.MONITOR)
+            ? host.maintain(snapshot.uuid(), MaintenanceTask.MONITOR)
             : host.advisor().extendStore(snapshot, largest - store.sizeBytes());
     problems.add(
         ProblemCode.SNAPSHOT_NOT_EXTENDED,
@@ -122,10 +122,10 @@ record SnapshotChecks(
     if (row.mergeFailed() || Diagnosis.isMerging(row)) {
       Stream.of(
               ProblemCode.SNAPSHOT_INVALID, ProblemCode.VOLUME_FAILED, ProblemCode.VOLUME_DEGRADED)
-          .forEach(code -> problems.ruleOut(code, snapshot.uuid()));
+          .forEach(code -> problems.exempt(code, snapshot.uuid()));
     }
     if (row.mergeFailed()) {
-      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
+      problems.exempt(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
       problems.add(
           ProblemCode.MERGE_FAILED,
           snapshot,

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -41,11 +41,11 @@ record Superblock(ByteBuffer bytes) {
   /// Reads several devices with one process. If one fails, all are rejected, as device content
   /// could imitate the next header.
   static Map<String, Superblock> read(HostCommands host, List<String> devices)
-      throws StorageFailure {
+      throws StorageSystemException {
     try {
       var result = host.run(command(devices));
       return result.succeeded() ? parse(result.stdout(), devices) : Map.of();
-    } catch (StorageFailure.CommandFailed noHead) {
+    } catch (StorageSystemException.CommandFailed noHead) {
       return Map.of();
     }
   }

@@ -9,7 +9,7 @@ import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
@@ -26,15 +26,15 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         spare(pool);
         settings(pool);
       } else if (pool.isThin()) {
-        problems.ruleOut(ProblemCode.POOL_NOT_MONITORED, pool.uuid());
-        problems.ruleOut(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
+        problems.exempt(ProblemCode.POOL_NOT_MONITORED, pool.uuid());
+        problems.exempt(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
       }
     }
   }
 
   /// Exported and foreign pools are expected to be inactive here.
   private boolean isOurs(Pool pool) {
-    return group(pool).health().state() != Health.State.UNKNOWN;
+    return group(pool).health().state() != HealthStatus.State.UNKNOWN;
   }
 
   /// A pool's health state does not distinguish the needs-check flag from a lost mirror or full
@@ -43,7 +43,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
     var reason = pool.health().reason();
     var state = pool.health().state();
     boolean isMarked = host.state().needsCheck(host.row(pool.uuid()));
-    if (state == Health.State.UNKNOWN) {
+    if (state == HealthStatus.State.UNKNOWN) {
       problems.add(
           ProblemCode.POOL_INACTIVE,
           pool,
@@ -52,13 +52,13 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
               manual(
                   "Activate one of its volumes to start the pool. If that fails, see \"A"
                       + " pool's metadata is damaged\" in the handbook.")));
-    } else if (isMarked && (state == Health.State.DEGRADED || state == Health.State.READ_ONLY)) {
+    } else if (isMarked && (state == HealthStatus.State.DEGRADED || state == HealthStatus.State.READ_ONLY)) {
       problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
-      problems.ruleOut(ProblemCode.POOL_READ_ONLY, pool.uuid());
-    } else if (state == Health.State.DEGRADED) {
+      problems.exempt(ProblemCode.POOL_READ_ONLY, pool.uuid());
+    } else if (state == HealthStatus.State.DEGRADED) {
       problems.add(
           ProblemCode.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
-      problems.ruleOut(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
+      problems.exempt(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
 
@@ -66,15 +66,15 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
 
   private void growth(Pool pool) {
     long promised = promisedBytes(pool);
-    var self = pool.selfExtension();
+    var self = pool.autoExtend();
     if (self == null) {
       nobodyExtends(pool, promised);
       return;
     }
     if (!host.state().settings().monitorAlive()) {
-      problems.ruleOut(ProblemCode.POOL_NOT_MONITORED, pool.uuid()); // reported once per host
+      problems.exempt(ProblemCode.POOL_NOT_MONITORED, pool.uuid()); // reported once per host
     }
-    if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
+    if (self.monitored() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
       overdue(pool, self);
     }
 
@@ -99,11 +99,11 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
             .formatted(name(pool), approximateBytes(pool.data().sizeBytes()), approximateBytes(promised)),
         host.advisor()
             .propose(
-                new Change.SetSelfExtension(
-                    pool.uuid(), new Pool.SelfExtension(70, 20, true, null))));
+                new Change.SetAutoExtend(
+                    pool.uuid(), new Pool.AutoExtendRule(70, 20, true, null))));
   }
 
-  private void overdue(Pool pool, Pool.SelfExtension self) {
+  private void overdue(Pool pool, Pool.AutoExtendRule self) {
     problems.add(
         ProblemCode.POOL_NOT_EXTENDED,
         pool,
@@ -200,6 +200,6 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   private Pool group(Pool pool) {
-    return host.inventory().outermost(pool);
+    return host.inventory().rootPool(pool);
   }
 }

@@ -8,13 +8,13 @@ import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.Maintenance;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,7 +39,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
 
   private void repairCopy(Volume volume) {
     var name = name(volume);
-    if (volume.tags().contains(OwnTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
+    if (volume.tags().contains(VolumeTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
       problems.add(
           ProblemCode.REPAIR_COPY_KEPT,
           volume,
@@ -51,19 +51,19 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
   private void state(Volume volume, VolumeRow row) {
     var name = name(volume);
     if (row.suspended().isYes()) {
-      problems.ruleOut(ProblemCode.VOLUME_DEGRADED, volume.uuid());
-      problems.ruleOut(ProblemCode.VOLUME_FAILED, volume.uuid());
+      problems.exempt(ProblemCode.VOLUME_DEGRADED, volume.uuid());
+      problems.exempt(ProblemCode.VOLUME_FAILED, volume.uuid());
       problems.add(
           ProblemCode.VOLUME_SUSPENDED,
           volume,
-          volume.health().state() == Health.State.DEGRADED
+          volume.health().state() == HealthStatus.State.DEGRADED
               ? volume.health().reason()
               : "%s is suspended".formatted(name),
           List.of(
               host.look("dmsetup info " + shellQuote(row.deviceName())),
               manual("If the process that suspended the volume has exited, resume it; see"
                   + " dmsetup(8).")));
-    } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
+    } else if (volume.health().state() == HealthStatus.State.DEGRADED && !volume.isSnapshot()) {
       problems.add(
           ProblemCode.VOLUME_DEGRADED, volume, volume.health().reason(), redundancy(host, name));
     }
@@ -72,7 +72,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
           ProblemCode.ACTIVATION_SKIPPED,
           volume,
           "%s has the activation skip flag set".formatted(name),
-          host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
+          host.maintain(volume.uuid(), MaintenanceTask.AUTOACTIVATE));
     }
   }
 
@@ -105,7 +105,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   private static Optional<String> fileSystemUuid(Volume volume) {
-    return Optional.ofNullable(volume.fileSystem()).map(FileSystem::uuid);
+    return Optional.ofNullable(volume.fileSystem()).map(FileSystemInfo::uuid);
   }
 
   private void readOnlyMount(Volume volume, Content content) {

@@ -6,12 +6,12 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.inspection.SnapshotFiles.Node;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class ContentInspection {
   private final List<DiskContent> contents;
   private final PrivateMount mount;
   private final ProgressMonitor progress;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<CheckOutcome> findings = new ArrayList<>();
   private final List<String> copied = new ArrayList<>();
   private final List<SnapshotFiles> opened = new ArrayList<>();
 
@@ -57,9 +57,9 @@ public final class ContentInspection {
 
   /// Runs the requested checks.
   ///
-  /// @throws StorageFailure if a command cannot be run, the target directory is not absolute, or
+  /// @throws StorageSystemException if a command cannot be run, the target directory is not absolute, or
   ///     the inspection is cancelled
-  public Inspection inspect(InspectionRequest request) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request) throws StorageSystemException {
     for (var content : contents) {
       if (request.checkFileSystem()) {
         step("check the file system");
@@ -72,10 +72,10 @@ public final class ContentInspection {
     for (var path : request.copyOut()) {
       copyOut(path, request);
     }
-    var inspection = new Inspection(List.copyOf(findings), List.copyOf(copied));
+    var inspection = new InspectionReport(List.copyOf(findings), List.copyOf(copied));
     if (progress.isCancelled() && inspection.verdict() == Verdict.FAILED) {
       // Ctrl-C also kills the checker, which then appears to have found damage.
-      var first = inspection.with(Verdict.FAILED).getFirst();
+      var first = inspection.checksWith(Verdict.FAILED).getFirst();
       throw new Cancelled(
           "the inspection was stopped, so this failure is unconfirmed: %s: %s"
               .formatted(first.check(), first.detail()));
@@ -83,7 +83,7 @@ public final class ContentInspection {
     return inspection;
   }
 
-  private void open(DiskContent content, InspectionRequest request) throws StorageFailure {
+  private void open(DiskContent content, InspectionRequest request) throws StorageSystemException {
     if (!content.isSupported()) {
       if (content.mayHoldFiles()) {
         closed.put(content, content.whyUnsupported());
@@ -128,7 +128,7 @@ public final class ContentInspection {
     findings.add(
         matches.isEmpty()
             ? notFound(check, path)
-            : new Finding(check, true, matches.getFirst().files().content().label("file exists")));
+            : new CheckOutcome(check, true, matches.getFirst().files().content().label("file exists")));
   }
 
   private void checksum(String path, String expected) {
@@ -143,13 +143,13 @@ public final class ContentInspection {
           check,
           matches.getFirst().node().isRegular() ? "cannot read the file" : "not a regular file");
     } else if (sums.contains(wanted)) {
-      findings.add(new Finding(check, true, wanted));
+      findings.add(new CheckOutcome(check, true, wanted));
     } else {
       failed(check, "found %s, expected %s".formatted(sums.getFirst(), HumanFormat.sanitize(expected)));
     }
   }
 
-  private void copyOut(String path, InspectionRequest request) throws StorageFailure {
+  private void copyOut(String path, InspectionRequest request) throws StorageSystemException {
     var check = "copy " + HumanFormat.sanitize(path);
     step(check);
     var download = request.downloadTo();
@@ -179,7 +179,7 @@ public final class ContentInspection {
         .collect(Collectors.joining(" or "));
   }
 
-  private void copyOut(String check, Match match, Path target) throws StorageFailure {
+  private void copyOut(String check, Match match, Path target) throws StorageSystemException {
     var copy = target.resolve(match.node().name()).toString();
     if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
@@ -194,7 +194,7 @@ public final class ContentInspection {
       try {
         var result = match.files().copy(match.node(), target);
         if (result.succeeded()) {
-          findings.add(new Finding(check, true, copy));
+          findings.add(new CheckOutcome(check, true, copy));
           copied.add(copy);
         } else {
           failed(check, HumanFormat.sanitize(result.errorLine()));
@@ -205,10 +205,10 @@ public final class ContentInspection {
     }
   }
 
-  private void download(String check, Match match, Path target) throws StorageFailure {
+  private void download(String check, Match match, Path target) throws StorageSystemException {
     try {
       var problem = match.files().download(match.node(), target);
-      findings.add(new Finding(check, problem.isEmpty(), problem.orElse(target.toString())));
+      findings.add(new CheckOutcome(check, problem.isEmpty(), problem.orElse(target.toString())));
       if (problem.isEmpty()) {
         copied.add(target.toString());
       }
@@ -226,9 +226,9 @@ public final class ContentInspection {
         .toList();
   }
 
-  private Finding notFound(String check, String path) {
+  private CheckOutcome notFound(String check, String path) {
     if (!isValid(path)) {
-      return new Finding(check, false, "the path must not contain '..'");
+      return new CheckOutcome(check, false, "the path must not contain '..'");
     }
     var reasons =
         closed.entrySet().stream()
@@ -236,11 +236,11 @@ public final class ContentInspection {
             .map(entry -> entry.getKey().label(entry.getValue()))
             .toList();
     if (reasons.isEmpty() && opened.isEmpty()) {
-      return Finding.withoutSignature(check, Verdict.FAILED);
+      return CheckOutcome.withoutSignature(check, Verdict.FAILED);
     }
     return reasons.isEmpty()
-        ? new Finding(check, false, "file not found")
-        : new Finding(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
+        ? new CheckOutcome(check, false, "file not found")
+        : new CheckOutcome(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 
   private void step(String what) throws Cancelled {
@@ -251,6 +251,6 @@ public final class ContentInspection {
   }
 
   private void failed(String check, String detail) {
-    findings.add(new Finding(check, false, detail));
+    findings.add(new CheckOutcome(check, false, detail));
   }
 }

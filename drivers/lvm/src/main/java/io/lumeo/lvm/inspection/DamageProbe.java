@@ -4,7 +4,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progr
   private static final long FIRST_PARTITION_BYTES = 1 << 20;
 
   /// Returns a description of the damage; empty if there is no evidence of any.
-  Optional<String> find() throws StorageFailure {
+  Optional<String> find() throws StorageSystemException {
     if (content.partition() == null) {
       if (hasBackupGpt()) {
         return Optional.of("its partition table is destroyed; the backup GPT is still there");
@@ -40,33 +40,33 @@ record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progr
   }
 
   /// Unlike `blkid`, `wipefs` looks for a GPT without its protective MBR.
-  private boolean hasBackupGpt() throws StorageFailure {
+  private boolean hasBackupGpt() throws StorageSystemException {
     return output(Step.SHORT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
         .lines()
         .anyMatch(type -> type.strip().equals("gpt"));
   }
 
-  private boolean hasFirstPartition() throws StorageFailure {
+  private boolean hasFirstPartition() throws StorageSystemException {
     return BlockProbe.ofRange(host, content.device(), FIRST_PARTITION_BYTES, 0)
         .usage()
         .equals("filesystem");
   }
 
-  private boolean hasBackupXfsSuperblock() throws StorageFailure {
+  private boolean hasBackupXfsSuperblock() throws StorageSystemException {
     try {
       return output(XFS_SEARCH, "xfs_repair", "-n").contains("verified secondary superblock");
-    } catch (StorageFailure.TimedOut searchedLongEnough) {
+    } catch (StorageSystemException.TimedOut searchedLongEnough) {
       return false;
     }
   }
 
-  private String output(Duration deadline, String... program) throws StorageFailure {
+  private String output(Duration deadline, String... program) throws StorageSystemException {
     var words = new ArrayList<>(List.of(program));
     words.add(content.path());
     try {
       var result = host.run(content.command(words).withTimeout(progress.timeLimit(deadline)));
       return result.stdout() + result.stderr();
-    } catch (StorageFailure.CommandFailed notInstalled) {
+    } catch (StorageSystemException.CommandFailed notInstalled) {
       // A host without that program has no such evidence.
       return "";
     }

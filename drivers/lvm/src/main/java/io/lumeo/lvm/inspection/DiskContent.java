@@ -5,7 +5,7 @@ import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +22,9 @@ public record DiskContent(
 
   /// Returns one entry per partition, or a single entry for an unpartitioned device.
   ///
-  /// @throws StorageFailure if the device cannot be probed
+  /// @throws StorageSystemException if the device cannot be probed
   public static List<DiskContent> of(
-      HostCommands host, String device, BlockProbe whole, boolean writeable) throws StorageFailure {
+      HostCommands host, String device, BlockProbe whole, boolean writeable) throws StorageSystemException {
     if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
       return List.of(new DiskContent(device, null, whole.type(), writeable));
     }

@@ -7,9 +7,9 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -35,7 +35,7 @@ record FileSystemCheck(
   private static final Pattern TOO_NEW =
       Pattern.compile("has unsupported feature|Found unsupported filesystem features");
 
-  Finding run() throws StorageFailure {
+  CheckOutcome run() throws StorageSystemException {
     if (!content.isSupported()) {
       return judgeUnsupported();
     }
@@ -47,7 +47,7 @@ record FileSystemCheck(
     return judge(runChecker());
   }
 
-  private Finding judgeUnsupported() throws StorageFailure {
+  private CheckOutcome judgeUnsupported() throws StorageSystemException {
     if (content.isProtectiveMbrOnly()) {
       return found(
           Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
@@ -57,13 +57,13 @@ record FileSystemCheck(
         ? new DamageProbe(host, content, progress)
             .find()
             .map(damage -> found(Verdict.FAILED, damage))
-            .orElseGet(() -> Finding.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
+            .orElseGet(() -> CheckOutcome.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
         : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
   }
 
   /// `mount` reports "wrong fs type" both for damage and for a feature that the kernel lacks. The
   /// checker distinguishes them, unless the log has not been replayed.
-  private Finding judgeUnmounted(NotMounted refusal, CommandResult checked) {
+  private CheckOutcome judgeUnmounted(NotMounted refusal, CommandResult checked) {
     if (isTooNew(checked)) {
       return tooNew();
     }
@@ -83,21 +83,21 @@ record FileSystemCheck(
     return content.isXfs() ? "xfs_repair" : "e2fsck";
   }
 
-  private CommandResult runChecker() throws StorageFailure {
+  private CommandResult runChecker() throws StorageSystemException {
     var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
     try {
       return host.run(content.command(program).withTimeout(progress.timeLimit(Step.LONG)));
-    } catch (StorageFailure.CommandFailed notStarted) {
+    } catch (StorageSystemException.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(
           NOT_INSTALLED, "", String.valueOf(notStarted.getMessage()), Duration.ZERO, false);
     }
   }
 
-  private Finding judge(CommandResult result) throws StorageFailure.Cancelled {
+  private CheckOutcome judge(CommandResult result) throws StorageSystemException.Cancelled {
     if (KILLED.contains(result.exitCode())
         || (checker().equals("e2fsck") && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "%s was interrupted with status %d and has no result; run it again"
               .formatted(checker(), result.exitCode()));
     }
@@ -112,7 +112,7 @@ record FileSystemCheck(
       return tooNew();
     }
     if (!content.writeable() && complainsOfLog(result)) {
-      return new Finding(
+      return new CheckOutcome(
           content.label("mount without the log"),
           Verdict.PASSED,
           "the log was not replayed because the device is read-only, so %s is inconclusive"
@@ -127,7 +127,7 @@ record FileSystemCheck(
     return TOO_NEW.matcher(result.stdout() + result.stderr()).find();
   }
 
-  private Finding tooNew() {
+  private CheckOutcome tooNew() {
     return found(
         Verdict.NOT_VERIFIABLE,
         "the file system has features that %s on %s does not support; install a newer version"
@@ -139,8 +139,8 @@ record FileSystemCheck(
     return text.contains("in a log") || text.contains("journal") || text.contains("dirty log");
   }
 
-  private Finding found(Verdict verdict, String detail) {
-    return new Finding(checkName(), verdict, detail);
+  private CheckOutcome found(Verdict verdict, String detail) {
+    return new CheckOutcome(checkName(), verdict, detail);
   }
 
   private String checkName() {

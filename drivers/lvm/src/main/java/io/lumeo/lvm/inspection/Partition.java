@@ -3,7 +3,7 @@ package io.lumeo.lvm.inspection;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -24,7 +24,7 @@ record Partition(int number, long offsetBytes, long sizeBytes, String type) {
 
   /// Reads the table of a device; empty if it cannot be read. The kernel is not told of the
   /// partitions, or the host would activate a guest's volume groups and arrays.
-  static List<Partition> allOf(HostCommands host, String device) throws StorageFailure {
+  static List<Partition> allOf(HostCommands host, String device) throws StorageSystemException {
     var list =
         HostCommand.of(
             "partx", "--raw", "--noheadings", "--output", "NR,START,SECTORS,TYPE", "-", device);

@@ -6,9 +6,9 @@ import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,8 +42,8 @@ public final class PrivateMount implements AutoCloseable {
     }
 
     /// Failed if the file system is the cause, not verifiable if the host is.
-    Finding as(String check) {
-      return new Finding(check, verdict, String.valueOf(getMessage()));
+    CheckOutcome as(String check) {
+      return new CheckOutcome(check, verdict, String.valueOf(getMessage()));
     }
   }
 
@@ -55,14 +55,14 @@ public final class PrivateMount implements AutoCloseable {
   /// Creates a mount point on a host.
   ///
   /// @param directory a dedicated directory; created here and removed by [#close]
-  /// @throws StorageFailure if the directory cannot be created
-  public static PrivateMount open(HostCommands host, Path directory) throws StorageFailure {
+  /// @throws StorageSystemException if the directory cannot be created
+  public static PrivateMount open(HostCommands host, Path directory) throws StorageSystemException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
-  void mountOnce(DiskContent content, Duration deadline) throws StorageFailure, NotMounted {
+  void mountOnce(DiskContent content, Duration deadline) throws StorageSystemException, NotMounted {
     run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING, null);
   }
 
@@ -74,11 +74,11 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageFailure, NotMounted {
+      throws StorageSystemException, NotMounted {
     return run(content, options(content) + ",ro", deadline, program, sink);
   }
 
-  private String options(DiskContent content) throws StorageFailure {
+  private String options(DiskContent content) throws StorageSystemException {
     var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
     if (content.writeable() || content.type().equals("ext2")) { // which has no log
       return options;
@@ -87,7 +87,7 @@ public final class PrivateMount implements AutoCloseable {
   }
 
   /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
-  private String safestOptions() throws StorageFailure {
+  private String safestOptions() throws StorageSystemException {
     if (safestOptions == null) {
       var trial =
           HostCommand.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", directory, NOTHING));
@@ -102,7 +102,7 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageFailure, NotMounted {
+      throws StorageSystemException, NotMounted {
     var confined =
         MountSandbox.inMount(content.type(), options, content.path(), directory, program);
     var command = content.command(confined).withTimeout(deadline);
@@ -137,7 +137,7 @@ public final class PrivateMount implements AutoCloseable {
 
   /// Removes the directory.
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       host.run(HostCommand.of("rmdir", directory.toString()));
     }

@@ -5,8 +5,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.content.InspectionRequest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -82,7 +82,7 @@ final class SnapshotFiles {
   }
 
   /// Loads the entries needed to [#find] these paths.
-  void load(List<String> paths) throws StorageFailure, NotMounted {
+  void load(List<String> paths) throws StorageSystemException, NotMounted {
     var unknown = new LinkedHashSet<String>();
     do {
       unknown.clear();
@@ -130,7 +130,7 @@ final class SnapshotFiles {
     return Stream.of(path.split("/")).filter(name -> !name.isEmpty() && !name.equals(".")).toList();
   }
 
-  private void list(List<String> paths) throws StorageFailure, NotMounted {
+  private void list(List<String> paths) throws StorageSystemException, NotMounted {
     var find = new ArrayList<>(List.of("find"));
     find.addAll(paths);
     find.addAll(List.of("-maxdepth", "0", "-printf", "%p\\0%y\\0%l\\0"));
@@ -142,7 +142,7 @@ final class SnapshotFiles {
   }
 
   /// Computes the [#sum] of the regular files that these [loaded][#load] paths lead to.
-  void loadSums(List<String> paths) throws StorageFailure, NotMounted {
+  void loadSums(List<String> paths) throws StorageSystemException, NotMounted {
     var files = paths.stream().flatMap(path -> find(path).stream()).filter(Node::isRegular);
     var batches = batches(files.map(Node::path).distinct().toList());
     for (int done = 0; done < batches.size(); done++) {
@@ -152,7 +152,7 @@ final class SnapshotFiles {
   }
 
   /// Checksums are printed in file order. If one is missing, bisection finds which.
-  private void sumUp(List<String> files) throws StorageFailure, NotMounted {
+  private void sumUp(List<String> files) throws StorageSystemException, NotMounted {
     var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
     var lines =
         Stream.of(result.stdout().split("\n")).map(SUM::matcher).filter(Matcher::matches).toList();
@@ -172,14 +172,14 @@ final class SnapshotFiles {
   }
 
   /// Copies it into a directory of the host. Links in a directory stay links.
-  CommandResult copy(Node file, Path directory) throws StorageFailure, NotMounted {
+  CommandResult copy(Node file, Path directory) throws StorageSystemException, NotMounted {
     return run(List.of("cp", "-a", "--", file.path(), directory.toString()));
   }
 
   /// Streams a regular file to a local file.
   ///
   /// @return an error message, or empty on success
-  Optional<String> download(Node file, Path target) throws StorageFailure, NotMounted {
+  Optional<String> download(Node file, Path target) throws StorageSystemException, NotMounted {
     if (!file.isRegular()) {
       return Optional.of("not a regular file");
     }
@@ -188,9 +188,9 @@ final class SnapshotFiles {
     if (!size.matches("\\d{1,18}")) {
       return Optional.of(HumanFormat.sanitize(stat.errorLine()));
     }
-    if (Long.parseLong(size) > InspectionRequest.LARGEST_DOWNLOAD_BYTES) {
+    if (Long.parseLong(size) > InspectionRequest.MAX_DOWNLOAD_BYTES) {
       return Optional.of(
-          "the file is larger than %s".formatted(HumanFormat.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
+          "the file is larger than %s".formatted(HumanFormat.bytes(InspectionRequest.MAX_DOWNLOAD_BYTES)));
     }
     try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
       var head = List.of("head", "-c", size, "--", file.path());
@@ -204,7 +204,7 @@ final class SnapshotFiles {
     }
   }
 
-  private CommandResult run(List<String> program) throws StorageFailure, NotMounted {
+  private CommandResult run(List<String> program) throws StorageSystemException, NotMounted {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }

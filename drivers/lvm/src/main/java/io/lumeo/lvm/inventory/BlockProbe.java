@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,7 +68,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   ///
   /// @param warnings gets a line for each unreadable device, which the result omits
   static Map<String, BlockProbe> all(HostCommands host, List<String> devices, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
     for (var some : batches(devices)) {
       var result = host.run(command(some));
@@ -86,7 +86,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// Like [#all] at a tenth of the CPU time and I/O, for display only. ZFS is probed only where
   /// nothing else is found, so stale ZFS labels under a file system do not make it [#ambivalent].
   static Map<String, BlockProbe> quickly(
-      HostCommands host, List<String> devices, List<String> warnings) throws StorageFailure {
+      HostCommands host, List<String> devices, List<String> warnings) throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
     for (var some : batches(devices)) {
       found.putAll(parse(host.run(command(QUICK_BLKID, some)).stdout()));
@@ -110,10 +110,10 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
       CommandResult result,
       Map<String, BlockProbe> found,
       List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     try {
       found.put(device, withoutType(host, command(List.of(device)), result));
-    } catch (StorageFailure.CommandFailed unreadable) {
+    } catch (StorageSystemException.CommandFailed unreadable) {
       warnings.add(unreadable.getMessage());
     }
   }
@@ -122,7 +122,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// blank; otherwise each of them is probed alone.
   private static void ofEach(
       HostCommands host, List<String> devices, Map<String, BlockProbe> found, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     boolean isSilent = false;
     if (devices.size() > 1) {
       var arguments = new ArrayList<>(List.of("find"));
@@ -150,23 +150,23 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// Probes one device. `blkid` reports a missing or unopenable device as blank, so callers must
   /// check first.
   ///
-  /// @throws StorageFailure if `blkid` fails
-  public static BlockProbe one(HostCommands host, String device) throws StorageFailure {
+  /// @throws StorageSystemException if `blkid` fails
+  public static BlockProbe one(HostCommands host, String device) throws StorageSystemException {
     return ask(host, command(List.of(device)), device);
   }
 
   /// Probes a range of one device.
   ///
-  /// @throws StorageFailure if `blkid` fails
+  /// @throws StorageSystemException if `blkid` fails
   public static BlockProbe ofRange(
-      HostCommands host, String device, long offsetBytes, long sizeBytes) throws StorageFailure {
+      HostCommands host, String device, long offsetBytes, long sizeBytes) throws StorageSystemException {
     var blkid = new ArrayList<>(BLKID);
     blkid.addAll(2, List.of("-O", Long.toString(offsetBytes), "-S", Long.toString(sizeBytes)));
     return ask(host, command(blkid, List.of(device)), device);
   }
 
   private static BlockProbe ask(HostCommands host, HostCommand command, String device)
-      throws StorageFailure {
+      throws StorageSystemException {
     var result = host.run(command);
     return result.succeeded()
         ? parse(result.stdout()).getOrDefault(device, NOTHING)
@@ -175,7 +175,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
 
   /// Interprets the exit status for a device without output.
   private static BlockProbe withoutType(HostCommands host, HostCommand command, CommandResult result)
-      throws StorageFailure {
+      throws StorageSystemException {
     return switch (result.exitCode()) {
       case AMBIVALENT -> new BlockProbe(Map.of(), true);
       case 0, NOTHING_FOUND -> NOTHING;

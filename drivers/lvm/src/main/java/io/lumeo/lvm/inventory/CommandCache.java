@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -55,15 +55,15 @@ public final class CommandCache {
 
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
   ///
-  /// @throws StorageFailure if the command cannot be run
-  public CommandResult run(HostCommand command) throws StorageFailure {
+  /// @throws StorageSystemException if the command cannot be run
+  public CommandResult run(HostCommand command) throws StorageSystemException {
     return run(command, CommandResult::succeeded);
   }
 
   /// Returns the cached or fresh result, caching only results that match the predicate.
   ///
-  /// @throws StorageFailure if the command cannot be run
-  public CommandResult run(HostCommand command, Predicate<CommandResult> holds) throws StorageFailure {
+  /// @throws StorageSystemException if the command cannot be run
+  public CommandResult run(HostCommand command, Predicate<CommandResult> holds) throws StorageSystemException {
     var since = entries.get();
     var now = clock.instant();
     var known = since.get(command.toString());

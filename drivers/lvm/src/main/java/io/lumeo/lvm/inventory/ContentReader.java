@@ -7,8 +7,8 @@ import io.lumeo.lvm.health.FileSystemSpan.Query;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,12 +35,12 @@ public record ContentReader(HostCommands host) {
   /// Reads the type and mounts of each volume's content, and optionally its size and all
   /// signatures.
   Map<String, Content> all(LvmReport report, boolean closely, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     return read(report, _ -> true, new Detail(true, closely), warnings);
   }
 
   /// Content and file system size of these volumes, for extending them.
-  Map<String, Content> of(LvmReport report, Set<String> volumes) throws StorageFailure {
+  Map<String, Content> of(LvmReport report, Set<String> volumes) throws StorageSystemException {
     return read(
         report,
         volume -> volumes.contains(volume.uuid()),
@@ -50,7 +50,7 @@ public record ContentReader(HostCommands host) {
 
   private Map<String, Content> read(
       LvmReport report, Predicate<VolumeRow> wanted, Detail detail, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     var volumes =
         report.volumes().filter(volume -> canBeProbed(volume) && wanted.test(volume)).toList();
     if (volumes.isEmpty()) {
@@ -84,7 +84,7 @@ public record ContentReader(HostCommands host) {
   /// Probes devices whose mounts are known.
   private Map<String, Seen> look(
       Map<String, List<Mount>> devices, Detail detail, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     var probed =
         devices.entrySet().stream()
             .filter(device -> detail.identity() || device.getValue().isEmpty())
@@ -108,13 +108,13 @@ public record ContentReader(HostCommands host) {
   /// The dm-crypt mappings, by volume uuid. Runs no command unless an encrypted volume is open.
   private Map<String, CryptMapping> unlocked(
       List<VolumeRow> volumes, Map<String, Seen> byDevice, Detail detail, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     var encrypted =
         volumes.stream()
             .filter(volume -> volume.open().isYes())
             .filter(volume -> {
               var seen = byDevice.get(device(volume));
-              return seen != null && seen.type().equals(FileSystem.ENCRYPTED);
+              return seen != null && seen.type().equals(FileSystemInfo.ENCRYPTED);
             })
             .toList();
     var unlocked = new LinkedHashMap<String, CryptMapping>();
@@ -126,7 +126,7 @@ public record ContentReader(HostCommands host) {
           unlocked.put(volume.uuid(), device);
         }
       }
-    } catch (StorageFailure.CommandFailed silent) {
+    } catch (StorageSystemException.CommandFailed silent) {
       if (!detail.identity()) {
         throw silent; // a plan must not treat an unlocked volume as locked
       }
@@ -136,7 +136,7 @@ public record ContentReader(HostCommands host) {
   }
 
   private Map<String, Content> contents(Map<String, Seen> seen, boolean withSpans)
-      throws StorageFailure {
+      throws StorageSystemException {
     var queries =
         withSpans
             ? seen.values().stream().flatMap(any -> any.queries().stream()).toList()
@@ -149,10 +149,10 @@ public record ContentReader(HostCommands host) {
 
   /// The content of any block device.
   ///
-  /// @throws StorageFailure.NotFound if there is no such block device
-  Content ofDevice(String device) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if there is no such block device
+  Content ofDevice(String device) throws StorageSystemException {
     if (!host.run(HostCommand.of("test", "-b", device).withTimeout(DEADLINE)).succeeded()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
@@ -201,7 +201,7 @@ public record ContentReader(HostCommands host) {
       var mount = mounts.isEmpty() ? null : mounts.getFirst();
       boolean isEmpty = unlocked != null && type().isEmpty() && !probe.ambivalent();
       return new Content(
-          isEmpty ? FileSystem.ENCRYPTED : type(),
+          isEmpty ? FileSystemInfo.ENCRYPTED : type(),
           mount == null ? probe.usage() : "filesystem",
           probe.uuid(),
           span(spans),

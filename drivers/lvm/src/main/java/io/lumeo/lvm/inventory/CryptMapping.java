@@ -5,7 +5,7 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.plan.LvmNameRules;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -57,10 +57,10 @@ public record CryptMapping(
   }
 
   /// Reads a host's mappings, keyed by the number of the underlying device, such as `253:4`.
-  static Map<String, CryptMapping> all(HostCommands host) throws StorageFailure {
+  static Map<String, CryptMapping> all(HostCommands host) throws StorageSystemException {
     var output = host.expectSuccess(COMMAND);
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "cannot list unlocked volumes on %s: unexpected dmsetup output: %s"
               .formatted(host.host(), HumanFormat.sanitize(output.strip())));
     }

@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,8 +17,8 @@ public record DeviceNames(HostCommands host, List<String> names) {
 
   /// Reads the device names from LVM.
   ///
-  /// @throws StorageFailure if `pvs` cannot be run
-  public static DeviceNames read(HostCommands host) throws StorageFailure {
+  /// @throws StorageSystemException if `pvs` cannot be run
+  public static DeviceNames read(HostCommands host) throws StorageSystemException {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
@@ -36,8 +36,8 @@ public record DeviceNames(HostCommands host, List<String> names) {
 
   /// Translates paths to LVM's names, keeping those that LVM does not know.
   ///
-  /// @throws StorageFailure if `stat` cannot be run
-  public List<String> of(List<String> paths) throws StorageFailure {
+  /// @throws StorageSystemException if `stat` cannot be run
+  public List<String> of(List<String> paths) throws StorageSystemException {
     if (names.isEmpty() || names.containsAll(paths)) {
       return paths;
     }
@@ -54,7 +54,7 @@ public record DeviceNames(HostCommands host, List<String> names) {
   }
 
   /// Returns device numbers by path, omitting missing devices.
-  private Map<String, String> numbers(List<String> paths) throws StorageFailure {
+  private Map<String, String> numbers(List<String> paths) throws StorageSystemException {
     var command = new ArrayList<>(List.of("stat", "-L", "-c", "%t:%T %n", "--"));
     command.addAll(paths);
     command.addAll(names);

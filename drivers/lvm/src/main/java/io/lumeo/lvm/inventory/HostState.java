@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -119,7 +119,7 @@ public record HostState(
 
     /// Whether it is encrypted and locked.
     public boolean isLocked() {
-      return unlocked == null && type.equals(FileSystem.ENCRYPTED);
+      return unlocked == null && type.equals(FileSystemInfo.ENCRYPTED);
     }
   }
 }

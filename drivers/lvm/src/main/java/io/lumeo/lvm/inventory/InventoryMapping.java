@@ -8,15 +8,15 @@ import io.lumeo.lvm.report.DeviceRow;
 import io.lumeo.lvm.report.GroupRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -67,7 +67,7 @@ public record InventoryMapping(HostState state) {
         group.name(),
         LvmTraits.volumeGroup(group.name()),
         null,
-        new Usage(group.sizeBytes(), group.sizeBytes() - free(group)),
+        new SpaceUsage(group.sizeBytes(), group.sizeBytes() - free(group)),
         metadata(group),
         group.extentBytes(),
         group.sequence(),
@@ -75,7 +75,7 @@ public record InventoryMapping(HostState state) {
         new TreeSet<>(group.tags()),
         Diagnosis.of(group, state.settings().systemId()),
         canBeChanged(group)
-            ? EnumSet.of(Capability.ADD_DEVICES, Capability.EXTEND_DATA)
+            ? EnumSet.of(StorageCapability.ADD_DEVICES, StorageCapability.EXTEND_DATA)
             : Set.of());
   }
 
@@ -84,11 +84,11 @@ public record InventoryMapping(HostState state) {
   }
 
   /// LVM writes new metadata next to the old, so only half of the area is usable.
-  private static @Nullable Usage metadata(GroupRow group) {
+  private static @Nullable SpaceUsage metadata(GroupRow group) {
     long room = group.metadataSizeBytes() / 2;
     return room == 0
         ? null
-        : new Usage(room, room - Math.clamp(group.metadataFreeBytes(), 0, room));
+        : new SpaceUsage(room, room - Math.clamp(group.metadataFreeBytes(), 0, room));
   }
 
   /// Whether the volume group is writable, local, unshared and has all its devices.
@@ -116,7 +116,7 @@ public record InventoryMapping(HostState state) {
         pool.name(),
         LvmTraits.thinPool(group.name()),
         group.uuid(),
-        data == null ? new Usage(pool.sizeBytes(), 0) : data,
+        data == null ? new SpaceUsage(pool.sizeBytes(), 0) : data,
         UsageMapping.metadata(pool, status),
         UsageMapping.chunkBytes(pool),
         group.sequence(),
@@ -127,7 +127,7 @@ public record InventoryMapping(HostState state) {
         in.volume(pool.name() + "_tdata")
             .map(in::behindCache)
             .map(SpaceDemand::layout)
-            .orElse(Layout.PLAIN),
+            .orElse(RaidLayout.LINEAR),
         options(pool),
         null);
   }
@@ -140,25 +140,25 @@ public record InventoryMapping(HostState state) {
     return new Pool.Options(segment.discards(), segment.zeroes(), pool.errorsWhenFull());
   }
 
-  private Pool.@Nullable SelfExtension selfExtension(VolumeRow pool, GroupRow group) {
+  private Pool.@Nullable AutoExtendRule selfExtension(VolumeRow pool, GroupRow group) {
     var rule = state.settings().ruleFor(pool, group);
     boolean watched = state.settings().monitorAlive() && pool.monitored();
     return rule.on()
-        ? new Pool.SelfExtension(rule.thresholdPercent(), rule.stepPercent(), watched, null)
+        ? new Pool.AutoExtendRule(rule.thresholdPercent(), rule.stepPercent(), watched, null)
         : null;
   }
 
-  private Set<Capability> capabilities(VolumeRow pool, GroupRow group) {
-    var can = EnumSet.noneOf(Capability.class);
+  private Set<StorageCapability> capabilities(VolumeRow pool, GroupRow group) {
+    var can = EnumSet.noneOf(StorageCapability.class);
     if (canBeChanged(group)) {
       if (!state.isUsedExternally(pool)) {
-        can.add(Capability.THIN_SNAPSHOT);
+        can.add(StorageCapability.THIN_SNAPSHOT);
       }
-      can.add(Capability.EXTEND_DATA);
-      can.add(Capability.EXTEND_METADATA);
-      can.add(Capability.EXTENDS_ITSELF);
+      can.add(StorageCapability.EXTEND_DATA);
+      can.add(StorageCapability.EXTEND_METADATA);
+      can.add(StorageCapability.AUTO_EXTEND);
       if (takesDiscards(pool)) {
-        can.add(Capability.TRIM);
+        can.add(StorageCapability.TRIM);
       }
     }
     return can;
@@ -204,7 +204,7 @@ public record InventoryMapping(HostState state) {
   }
 
   /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.
-  private Health health(VolumeRow volume, LvmReport.Group group) {
+  private HealthStatus health(VolumeRow volume, LvmReport.Group group) {
     var own = diagnosis(volume);
     var cache = volume.cache().flatMap(group::volume);
     boolean isUpToOrigin =
@@ -212,7 +212,7 @@ public record InventoryMapping(HostState state) {
     return isUpToOrigin ? diagnosis(group.behindCache(volume)) : own;
   }
 
-  private Health diagnosis(VolumeRow volume) {
+  private HealthStatus diagnosis(VolumeRow volume) {
     return Diagnosis.ofVolume(volume, state.status().get(volume.uuid()));
   }
 
@@ -241,11 +241,11 @@ public record InventoryMapping(HostState state) {
         || layout.startsWith("raid");
   }
 
-  private static @Nullable FileSystem fileSystem(Content content) {
+  private static @Nullable FileSystemInfo fileSystem(Content content) {
     if (content.type().isEmpty()) {
       return null;
     }
-    return new FileSystem(
+    return new FileSystemInfo(
         content.type(),
         content.uuid().isEmpty() ? null : content.uuid(),
         content.mounted() ? content.mountPoints().getFirst() : null,
@@ -254,48 +254,48 @@ public record InventoryMapping(HostState state) {
   }
 
   /// As in `df`: blocks reserved for root are neither used nor available.
-  private static @Nullable Usage usage(Content content) {
+  private static @Nullable SpaceUsage usage(Content content) {
     var used = content.usedBytes();
     var available = content.availableBytes();
-    return used == null || available == null ? null : new Usage(used + available, used);
+    return used == null || available == null ? null : new SpaceUsage(used + available, used);
   }
 
-  private Set<Capability> capabilities(
+  private Set<StorageCapability> capabilities(
       VolumeRow volume,
       Volume.Kind kind,
       LvmReport.Group group,
       @Nullable Content content,
-      Health health) {
-    var can = EnumSet.noneOf(Capability.class);
+      HealthStatus health) {
+    var can = EnumSet.noneOf(StorageCapability.class);
     if (!canBeChanged(group.group()) || volume.hidden()) {
       return can;
     }
     boolean usable =
-        health.state() != Health.State.INVALID && health.state() != Health.State.FAILED;
+        health.state() != HealthStatus.State.INVALID && health.state() != HealthStatus.State.FAILED;
     switch (kind) {
       case THICK -> {
-        can.add(Capability.CLASSIC_SNAPSHOT);
+        can.add(StorageCapability.CLASSIC_SNAPSHOT);
         if (!volume.hasClassicSnapshots()) {
-          can.add(Capability.EXTEND_ONLINE);
+          can.add(StorageCapability.EXTEND_ONLINE);
         }
       }
       case THIN -> {
         if (!volume.isCached()) {
-          can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
+          can.addAll(List.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE));
         }
         if (!volume.hasClassicSnapshots()) {
-          can.add(Capability.EXTEND_ONLINE);
+          can.add(StorageCapability.EXTEND_ONLINE);
         }
       }
       case THIN_SNAPSHOT -> {
-        can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
-        if (usable && !volume.originUuid().isEmpty() && OwnTags.copiedIn(volume.tags()).isEmpty()) {
-          can.add(Capability.ROLL_BACK);
+        can.addAll(List.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE));
+        if (usable && !volume.originUuid().isEmpty() && VolumeTags.copySourceIn(volume.tags()).isEmpty()) {
+          can.add(StorageCapability.ROLL_BACK);
         }
       }
       case CLASSIC_SNAPSHOT -> {
         if (usable) {
-          can.add(Capability.ROLL_BACK);
+          can.add(StorageCapability.ROLL_BACK);
         }
       }
       case OTHER -> {
@@ -303,15 +303,15 @@ public record InventoryMapping(HostState state) {
         return can;
       }
     }
-    if (volume.tags().contains(OwnTags.MANAGED)) {
-      can.add(Capability.TRASH);
+    if (volume.tags().contains(VolumeTags.MANAGED)) {
+      can.add(StorageCapability.TRASH);
     }
     if (content != null
         && content.mounted()
         && !content.mountedReadOnly()
         && (content.unlocked() == null || content.unlocked().discards())
         && isTrimmed(volume, group)) {
-      can.add(Capability.TRIM);
+      can.add(StorageCapability.TRIM);
     }
     return can;
   }
@@ -331,7 +331,7 @@ public record InventoryMapping(HostState state) {
         device.uuid(),
         device.path(),
         pool,
-        new Usage(device.sizeBytes(), Math.clamp(used, 0, device.sizeBytes())),
+        new SpaceUsage(device.sizeBytes(), Math.clamp(used, 0, device.sizeBytes())),
         device.missing());
   }
 }

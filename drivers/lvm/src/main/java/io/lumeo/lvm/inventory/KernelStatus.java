@@ -7,7 +7,7 @@ import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.StatusParser;
 import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,8 +26,8 @@ public record KernelStatus(HostCommands host) {
   /// derived from volume names; uuids are queried only if a name is missing, as after a rename.
   ///
   /// @param report a current or earlier report
-  /// @throws StorageFailure if `dmsetup` fails
-  public Map<String, TargetStatus> read(LvmReport report) throws StorageFailure {
+  /// @throws StorageSystemException if `dmsetup` fails
+  public Map<String, TargetStatus> read(LvmReport report) throws StorageSystemException {
     var names = new HashMap<String, DeviceMapperUuid>();
     var active = report.volumes().filter(VolumeRow::active).map(KernelStatus::namesOf).toList();
     if (active.isEmpty()) {

@@ -5,7 +5,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -18,8 +18,8 @@ public record LayeredMounts(HostCommands host) {
 
   /// Returns one mount point of each writable file system stacked on the volume.
   ///
-  /// @throws StorageFailure if devices or mounts cannot be listed
-  public List<String> above(VolumeRow volume) throws StorageFailure {
+  /// @throws StorageSystemException if devices or mounts cannot be listed
+  public List<String> above(VolumeRow volume) throws StorageSystemException {
     var path = volume.path();
     if (path == null || !volume.open().isYes()) {
       return List.of();
@@ -50,7 +50,7 @@ public record LayeredMounts(HostCommands host) {
   }
 
   /// A device, followed by all that are stacked on it.
-  private List<Device> withHolders(String path) throws StorageFailure {
+  private List<Device> withHolders(String path) throws StorageSystemException {
     var output =
         host.expectSuccess(
             HostCommand.of(
@@ -58,7 +58,7 @@ public record LayeredMounts(HostCommands host) {
     try {
       return flatten(Json.at(Json.readOutput("lsblk", output), "blockdevices"));
     } catch (InvalidJsonException e) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }
   }

@@ -12,7 +12,7 @@ import io.lumeo.lvm.report.ReportParser;
 import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.UnreadableReport;
 import io.lumeo.lvm.report.VolumeAttributes;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,15 +51,15 @@ public final class LvmReader {
   /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
   /// the cache.
   ///
-  /// @throws StorageFailure if the host cannot be queried
-  public HostState read() throws StorageFailure {
+  /// @throws StorageSystemException if the host cannot be queried
+  public HostState read() throws StorageSystemException {
     return read(false);
   }
 
   /// Reads the state in full detail, bypassing the cache.
   ///
-  /// @throws StorageFailure if the host cannot be queried
-  public HostState readInDetail() throws StorageFailure {
+  /// @throws StorageSystemException if the host cannot be queried
+  public HostState readInDetail() throws StorageSystemException {
     cache.forget();
     return read(true);
   }
@@ -69,7 +69,7 @@ public final class LvmReader {
     cache.forget();
   }
 
-  private HostState read(boolean closely) throws StorageFailure {
+  private HostState read(boolean closely) throws StorageSystemException {
     var others = new ArrayList<>(List.of(KernelStatus.COMMAND, MountTable.COMMAND));
     if (closely) {
       others.add(SettingsReader.MONITOR);
@@ -79,7 +79,7 @@ public final class LvmReader {
   }
 
   /// A reader with the usual commands and `others` prefetched.
-  private LvmReader ahead(List<HostCommand> others) throws StorageFailure {
+  private LvmReader ahead(List<HostCommand> others) throws StorageSystemException {
     var batch = new ArrayList<>(List.of(reportCommand(false)));
     Stream.of(SettingsReader.SETTINGS).filter(cache::lacks).forEach(batch::add);
     batch.addAll(others);
@@ -90,7 +90,7 @@ public final class LvmReader {
     return HostCommand.of(ReportFields.arguments(quiet)).withTimeout(REPORT_DEADLINE);
   }
 
-  private HostState readAll(boolean closely) throws StorageFailure {
+  private HostState readAll(boolean closely) throws StorageSystemException {
     var takenAt = clock.instant();
     var report = report();
     var warnings = warnings(report);
@@ -112,8 +112,8 @@ public final class LvmReader {
   /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
   /// thin pools, the kernel status, which alone shows their health.
   ///
-  /// @throws StorageFailure if the host cannot be queried
-  public HostState read(Set<String> volumes) throws StorageFailure {
+  /// @throws StorageSystemException if the host cannot be queried
+  public HostState read(Set<String> volumes) throws StorageSystemException {
     var state =
         ahead(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readOnly(volumes);
     return state.isConsistent() ? state : readOnly(volumes);
@@ -121,12 +121,12 @@ public final class LvmReader {
 
   /// Reads the state for planning, without probing any content.
   ///
-  /// @throws StorageFailure if the host cannot be queried
-  public HostState readOutline() throws StorageFailure {
+  /// @throws StorageSystemException if the host cannot be queried
+  public HostState readOutline() throws StorageSystemException {
     return read(Set.of());
   }
 
-  private HostState readOnly(Set<String> volumes) throws StorageFailure {
+  private HostState readOnly(Set<String> volumes) throws StorageSystemException {
     var takenAt = clock.instant();
     var report = report();
     var warnings = warnings(report);
@@ -141,20 +141,20 @@ public final class LvmReader {
 
   /// Rereads only LVM's report and the contents of these volumes.
   ///
-  /// @throws StorageFailure if the host cannot be queried
-  public HostState again(HostState before, Set<String> volumes) throws StorageFailure {
+  /// @throws StorageSystemException if the host cannot be queried
+  public HostState again(HostState before, Set<String> volumes) throws StorageSystemException {
     return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
   ///
-  /// @throws StorageFailure if the volumes cannot be probed
-  public HostState withContents(HostState before, Set<String> volumes) throws StorageFailure {
+  /// @throws StorageSystemException if the volumes cannot be probed
+  public HostState withContents(HostState before, Set<String> volumes) throws StorageSystemException {
     return probed(before, before.takenAt(), before.report(), volumes);
   }
 
   private HostState probed(HostState before, Instant takenAt, LvmReport report, Set<String> volumes)
-      throws StorageFailure {
+      throws StorageSystemException {
     var probed = contents.of(report, volumes);
     return new HostState(
         takenAt, before.settings(), report, before.status(), probed, before.warnings());
@@ -164,8 +164,8 @@ public final class LvmReader {
   /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
   ///
   /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
-  /// @throws StorageFailure if `dmsetup` fails
-  public List<UsageSample> usage(HostState known) throws StorageFailure {
+  /// @throws StorageSystemException if `dmsetup` fails
+  public List<UsageSample> usage(HostState known) throws StorageSystemException {
     var statuses = new KernelStatus(host.ahead(List.of(KernelStatus.COMMAND))).read(known.report());
     return known
         .report()
@@ -182,13 +182,13 @@ public final class LvmReader {
 
   /// The version of the host's LVM.
   ///
-  /// @throws StorageFailure if `lvm` cannot be run or prints no version
-  public LvmVersion version() throws StorageFailure {
+  /// @throws StorageSystemException if `lvm` cannot be run or prints no version
+  public LvmVersion version() throws StorageSystemException {
     // Without a device mapper it fails, but only after printing the version.
     var output = host.run(HostCommand.of("lvm", "version").withTimeout(DEADLINE));
     return LvmVersion.parse(output.stdout())
         .orElseThrow(() ->
-            new StorageFailure.CommandFailed(
+            new StorageSystemException.CommandFailed(
                 "cannot determine the LVM version on %s: %s"
                     .formatted(host.host(), output.errorLine())));
   }
@@ -200,20 +200,20 @@ public final class LvmReader {
   }
 
   /// LVM's report. If a stray message has broken the JSON, retries once in quiet mode.
-  LvmReport report() throws StorageFailure {
+  LvmReport report() throws StorageSystemException {
     try {
       return report(false);
     } catch (UnreadableReport unreadable) {
       try {
         return report(true);
       } catch (UnreadableReport again) {
-        throw new StorageFailure.CommandFailed(
+        throw new StorageSystemException.CommandFailed(
             "%s (on %s)".formatted(again.getMessage(), host.host()), again);
       }
     }
   }
 
-  private LvmReport report(boolean quiet) throws StorageFailure, UnreadableReport {
+  private LvmReport report(boolean quiet) throws StorageSystemException, UnreadableReport {
     var command = reportCommand(quiet);
     var result = host.run(command);
     boolean isReport = result.stdout().contains("\"report\"");
@@ -232,20 +232,20 @@ public final class LvmReader {
     return new LvmReport(report.groups(), report.freeDevices(), messages);
   }
 
-  private StorageFailure onlyForRoot() {
-    return new StorageFailure.Denied(
+  private StorageSystemException onlyForRoot() {
+    return new StorageSystemException.Denied(
         "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host()));
   }
 
   /// The report is still useful without kernel status.
   private Map<String, TargetStatus> status(LvmReport report, List<String> warnings)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (report.groups().isEmpty()) {
       return Map.of();
     }
     try {
       return new KernelStatus(host).read(report);
-    } catch (StorageFailure.CommandFailed silent) {
+    } catch (StorageSystemException.CommandFailed silent) {
       warnings.add(silent.getMessage());
       return Map.of();
     }
@@ -253,19 +253,19 @@ public final class LvmReader {
 
   /// The content of any block device.
   ///
-  /// @throws StorageFailure.NotFound if there is no such block device
-  public Content probe(String device) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if there is no such block device
+  public Content probe(String device) throws StorageSystemException {
     return contents.ofDevice(device);
   }
 
   /// Whether a program is installed. It is run with `-V`, which it need not support.
   ///
-  /// @throws StorageFailure if the host is unreachable or the program times out
-  public boolean has(String tool) throws StorageFailure {
+  /// @throws StorageSystemException if the host is unreachable or the program times out
+  public boolean has(String tool) throws StorageSystemException {
     try {
       return cache.run(HostCommand.of(tool, "-V"), result -> result.exitCode() != COMMAND_NOT_FOUND).exitCode()
           != COMMAND_NOT_FOUND;
-    } catch (StorageFailure.CommandFailed notStarted) {
+    } catch (StorageSystemException.CommandFailed notStarted) {
       return false;
     }
   }

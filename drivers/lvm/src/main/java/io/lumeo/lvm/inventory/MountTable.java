@@ -4,7 +4,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -53,7 +53,7 @@ final class MountTable {
         mounts.stream().collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
   }
 
-  static MountTable read(HostCommands host) throws StorageFailure {
+  static MountTable read(HostCommands host) throws StorageSystemException {
     var result = host.run(COMMAND);
     if (result.exitCode() == 1 && result.stdout().isBlank()) {
       return new MountTable(List.of());
@@ -64,7 +64,7 @@ final class MountTable {
     try {
       return parse(result.stdout());
     } catch (InvalidJsonException e) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }
   }

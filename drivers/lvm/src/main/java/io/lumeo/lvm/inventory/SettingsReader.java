@@ -4,7 +4,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.inventory.LvmSettings.Extension;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +39,7 @@ public record SettingsReader(CommandCache cache) {
   ///
   /// @param closely whether to read all settings, or only those that the report's thin pools and
   ///     volume groups need
-  LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
+  LvmSettings read(LvmReport report, boolean closely) throws StorageSystemException {
     var pools = report.thinPools().toList();
     boolean monitored = pools.stream().anyMatch(VolumeRow::monitored);
     boolean owned = report.groups().stream().anyMatch(group -> !group.group().systemId().isEmpty());
@@ -70,7 +70,7 @@ public record SettingsReader(CommandCache cache) {
     return profiles;
   }
 
-  private Map<String, String> settings() throws StorageFailure {
+  private Map<String, String> settings() throws StorageSystemException {
     var result = cache.run(SETTINGS);
     if (!result.succeeded()) {
       throw cache.host().failed(SETTINGS, result);
@@ -78,7 +78,7 @@ public record SettingsReader(CommandCache cache) {
     return parse(result.stdout());
   }
 
-  private Extension ofProfile(String profile) throws StorageFailure {
+  private Extension ofProfile(String profile) throws StorageSystemException {
     var command =
         config(
             "--metadataprofile",
@@ -118,15 +118,15 @@ public record SettingsReader(CommandCache cache) {
     return text != null && text.matches("\\d{1,3}") ? Integer.parseInt(text) : otherwise;
   }
 
-  private boolean monitorAlive() throws StorageFailure {
+  private boolean monitorAlive() throws StorageSystemException {
     try {
       return cache.run(MONITOR).succeeded();
-    } catch (StorageFailure.CommandFailed noPgrep) {
+    } catch (StorageSystemException.CommandFailed noPgrep) {
       return cache.run(HostCommand.of("pidof", "dmeventd").withTimeout(DEADLINE)).succeeded();
     }
   }
 
-  private String systemId() throws StorageFailure {
+  private String systemId() throws StorageSystemException {
     var result = cache.run(HostCommand.of("lvm", "systemid").withTimeout(DEADLINE));
     var colon = result.stdout().indexOf(':');
     return result.succeeded() && colon >= 0 ? result.stdout().substring(colon + 1).strip() : "";

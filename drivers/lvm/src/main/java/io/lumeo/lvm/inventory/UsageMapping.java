@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.lvm.health.Diagnosis;
 import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ public final class UsageMapping {
 
   /// A pool's data, a thin volume's mapped bytes or a classic snapshot's store; null for other
   /// volumes, or if unknown.
-  static @Nullable Usage data(VolumeRow volume, @Nullable TargetStatus status) {
+  static @Nullable SpaceUsage data(VolumeRow volume, @Nullable TargetStatus status) {
     return switch (status) {
       case TargetStatus.ThinPool pool when chunkBytes(volume) > 0 ->
           usage(pool.dataChunks() * chunkBytes(volume), pool.dataUsedChunks() * chunkBytes(volume));
@@ -33,7 +33,7 @@ public final class UsageMapping {
   }
 
   /// A pool's metadata; null for other volumes, or if unknown.
-  static @Nullable Usage metadata(VolumeRow volume, @Nullable TargetStatus status) {
+  static @Nullable SpaceUsage metadata(VolumeRow volume, @Nullable TargetStatus status) {
     if (status instanceof TargetStatus.ThinPool pool) {
       return usage(
           pool.metadataBlocks() * TargetStatus.ThinPool.METADATA_BLOCK_BYTES,
@@ -48,14 +48,14 @@ public final class UsageMapping {
     return pool.segments().isEmpty() ? 0 : pool.segments().getFirst().chunkBytes();
   }
 
-  private static @Nullable Usage share(long sizeBytes, OptionalDouble percent) {
+  private static @Nullable SpaceUsage share(long sizeBytes, OptionalDouble percent) {
     return percent.isPresent()
         ? usage(sizeBytes, (long) Math.ceil(sizeBytes * percent.getAsDouble() / 100))
         : null;
   }
 
   /// A snapshot store can report more than 100 % before the kernel invalidates it.
-  private static Usage usage(long sizeBytes, long usedBytes) {
-    return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
+  private static SpaceUsage usage(long sizeBytes, long usedBytes) {
+    return new SpaceUsage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
   }
 }

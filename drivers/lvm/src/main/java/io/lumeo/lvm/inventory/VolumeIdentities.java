@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.lvm.report.Row;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.lvm.transfer.ThinDelta;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /// Assigns the logical volumes of a group the uuids by which Lumeo knows them.
 ///
 /// This is LVM's UUID, except after a rollback: LVM cannot set a UUID, so a replacement claims the
-/// uuid of its predecessor with [OwnTags#identity]. The oldest visible claimant has the uuid, which
+/// uuid of its predecessor with [VolumeTags#identity]. The oldest visible claimant has the uuid, which
 /// therefore moves atomically when the predecessor is removed or begins to merge.
 public final class VolumeIdentities {
   private static final Comparator<VolumeRow> PRECEDENCE =
@@ -40,7 +40,7 @@ public final class VolumeIdentities {
   }
 
   private static String claim(VolumeRow volume) {
-    return OwnTags.identityIn(volume.tags()).orElse(volume.lvmUuid());
+    return VolumeTags.identityIn(volume.tags()).orElse(volume.lvmUuid());
   }
 
   private static VolumeRow translate(VolumeRow volume, Map<String, String> uuids) {

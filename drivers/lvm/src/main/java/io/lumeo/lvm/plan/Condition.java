@@ -6,7 +6,7 @@ import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmReport.Group;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +47,7 @@ public sealed interface Condition {
     public Optional<VolumeRow> find(HostState now) {
       return now.report()
           .volume(group, name)
-          .filter(volume -> OwnTags.runIn(volume.tags()).filter(run::equals).isPresent());
+          .filter(volume -> VolumeTags.planIdIn(volume.tags()).filter(run::equals).isPresent());
     }
   }
 

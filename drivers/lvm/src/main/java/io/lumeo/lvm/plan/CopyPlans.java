@@ -4,12 +4,12 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.SegmentRow;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.PlanBuilder.Naming;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanBuilder.NameAndTags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
 record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
-  Draft<Step> begin(BeginCopy change) throws StorageFailure {
+  ExecutablePlan<Step> begin(BeginCopy change) throws StorageSystemException {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
@@ -40,7 +40,7 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private Draft<Step> empty(BeginCopy change, Naming copy, VolumeRow pool) {
+  private ExecutablePlan<Step> empty(BeginCopy change, NameAndTags copy, VolumeRow pool) {
     long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", copy.storedName()));
     arguments.addAll(SnapshotPlans.skippedAtBoot(true));
@@ -52,11 +52,11 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private Draft<Step> onBase(BeginCopy change, Naming copy, String uuid) throws StorageFailure {
+  private ExecutablePlan<Step> onBase(BeginCopy change, NameAndTags copy, String uuid) throws StorageSystemException {
     var base = context.volume(uuid);
     Guards.visible(base);
     Guards.settled(base);
-    var copied = OwnTags.copiedIn(base.tags());
+    var copied = VolumeTags.copySourceIn(base.tags());
     if ((copied.isEmpty() && !base.readOnly()) || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
           "cannot use %s as a base: it is not a complete replicated snapshot in that pool"
@@ -71,13 +71,13 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  Draft<Step> seal(String uuid, boolean complete) throws StorageFailure {
+  ExecutablePlan<Step> seal(String uuid, boolean complete) throws StorageSystemException {
     var volume = context.volume(uuid);
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);
     builder.touching(volume);
-    if (!OwnTags.isArriving(volume.tags())) {
+    if (!VolumeTags.isIncompleteCopy(volume.tags())) {
       return builder.alreadySo("%s is not an incoming replicated snapshot".formatted(name));
     }
     Guards.notInUse(volume);
@@ -96,7 +96,7 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
     }
     if (complete) {
       var arriving = new TreeSet<>(volume.tags());
-      arriving.removeIf(tag -> !OwnTags.isArriving(List.of(tag)));
+      arriving.removeIf(tag -> !VolumeTags.isIncompleteCopy(List.of(tag)));
       builder.step(VolumePlans.tagging(volume, volume.name(), new TreeSet<>(), arriving));
     }
     return builder.expect("%s is a read-only snapshot", name).build();

@@ -5,13 +5,13 @@ import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Lock;
 import io.lumeo.storage.plan.Change.Unlock;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +29,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
   /// The LUKS2 header, which reduces the usable size.
   private static final long HEADER_BYTES = 16L << 20;
 
-  static void check(PlanContext context, long sizeBytes, String keyFile) throws StorageFailure {
+  static void check(PlanContext context, long sizeBytes, String keyFile) throws StorageSystemException {
     Guards.hasTool(context.inputs(), TOOL, TOOL);
     Names.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
@@ -94,10 +94,10 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     return List.of(TOOL, "close", name);
   }
 
-  Draft<Step> unlock(Unlock change) throws StorageFailure {
+  ExecutablePlan<Step> unlock(Unlock change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var content = encrypted(volume);
-    var known = OwnTags.keyFileIn(volume.tags());
+    var known = VolumeTags.keyFileIn(volume.tags());
     var keyFile = keyFile(volume, change.keyFile(), known);
     var unlocked = content.unlocked();
     builder.touching(volume);
@@ -118,9 +118,9 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     return known.equals(Optional.of(keyFile)) ? builder.build() : remember(volume, keyFile, known);
   }
 
-  private Draft<Step> remember(VolumeRow volume, String keyFile, Optional<String> known) {
-    var add = new TreeSet<>(List.of(OwnTags.keyFile(keyFile)));
-    var remove = new TreeSet<>(known.map(OwnTags::keyFile).stream().toList());
+  private ExecutablePlan<Step> remember(VolumeRow volume, String keyFile, Optional<String> known) {
+    var add = new TreeSet<>(List.of(VolumeTags.keyFile(keyFile)));
+    var remove = new TreeSet<>(known.map(VolumeTags::keyFile).stream().toList());
     return builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), add, remove))
@@ -144,18 +144,18 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
   /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
   /// host, so the tag of any copy of the same volume is used.
   ///
-  /// @throws StorageFailure.Unsupported if no key file is recorded
+  /// @throws StorageSystemException.Unsupported if no key file is recorded
   public static String keyFileOf(PlanContext context, VolumeRow snapshot)
-      throws StorageFailure.Unsupported {
+      throws StorageSystemException.Unsupported {
     var origin = snapshot.originUuid();
-    return OwnTags.keyFileIn(snapshot.tags())
+    return VolumeTags.keyFileIn(snapshot.tags())
         .or(() ->
             context.group().volumes().stream()
                 .filter(volume -> volume.uuid().equals(origin) || isCopyOf(origin, volume))
-                .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
+                .flatMap(volume -> VolumeTags.keyFileIn(volume.tags()).stream())
                 .findFirst())
         .orElseThrow(() ->
-            new StorageFailure.Unsupported(
+            new StorageSystemException.Unsupported(
                 "cannot inspect %s: it is encrypted and its key file is unknown"
                     .formatted(snapshot.fullName()),
                 RemedyAction.UNLOCK_VOLUME
@@ -168,11 +168,11 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   private static boolean isCopyOf(String origin, VolumeRow volume) {
-    return OwnTags.copiedIn(volume.tags()).isPresent()
-        && OwnTags.originIn(volume.tags()).filter(origin::equals).isPresent();
+    return VolumeTags.copySourceIn(volume.tags()).isPresent()
+        && VolumeTags.originIn(volume.tags()).filter(origin::equals).isPresent();
   }
 
-  Draft<Step> lock(Lock change) throws StorageFailure {
+  ExecutablePlan<Step> lock(Lock change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var content = encrypted(volume);
     var unlocked = content.unlocked();
@@ -190,7 +190,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
             "lock %s".formatted(volume.fullName()),
             closing(unlocked.name()),
             new Condition.Open(context.groupUuid(), volume.name(), false));
-    var keyFile = OwnTags.keyFileIn(volume.tags());
+    var keyFile = VolumeTags.keyFileIn(volume.tags());
     return builder
         .step(
             keyFile.isEmpty()
@@ -205,7 +205,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private Content encrypted(VolumeRow volume) throws StorageFailure {
+  private Content encrypted(VolumeRow volume) throws StorageSystemException {
     Guards.visible(volume);
     Guards.isNotAPool(volume);
     Guards.hasTool(context.inputs(), TOOL, TOOL);
@@ -224,7 +224,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
   /// @throws Refused if that needs a key and none is known
   static Step growth(VolumeRow volume, CryptMapping unlocked) throws Refused {
     var arguments = new ArrayList<>(List.of(TOOL, "resize"));
-    var keyFile = OwnTags.keyFileIn(volume.tags());
+    var keyFile = VolumeTags.keyFileIn(volume.tags());
     if (keyFile.isPresent()) {
       arguments.addAll(List.of("--key-file", keyFile.get()));
     } else if (unlocked.asksForKey()) {

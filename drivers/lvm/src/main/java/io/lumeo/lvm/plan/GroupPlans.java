@@ -3,18 +3,18 @@ package io.lumeo.lvm.plan;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.ExtentMap;
 import io.lumeo.lvm.report.GroupBackup;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change.AddDevices;
 import io.lumeo.storage.plan.Change.RestoreGroupMetadata;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.TreeSet;
 
 /// Plans changes to volume groups.
 record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
-  Draft<Step> addDevices(AddDevices change) throws StorageFailure {
+  ExecutablePlan<Step> addDevices(AddDevices change) throws StorageSystemException {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices can only be added to a volume group, not to a thin pool");
     }
@@ -43,7 +43,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
     return builder.build();
   }
 
-  private void checkAddable(String path) throws StorageFailure {
+  private void checkAddable(String path) throws StorageSystemException {
     for (var group : context.host().report().groups()) {
       if (group.device(path).isPresent()) {
         throw new Refused("%s already belongs to volume group %s".formatted(path, group.group().name()));
@@ -68,7 +68,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.deviceIsBlank(path, content);
   }
 
-  Draft<Step> restoreMetadata(RestoreGroupMetadata change) throws StorageFailure {
+  ExecutablePlan<Step> restoreMetadata(RestoreGroupMetadata change) throws StorageSystemException {
     Names.checkFile(change.backup());
     if (context.hasThinPools()) {
       throw new Refused(

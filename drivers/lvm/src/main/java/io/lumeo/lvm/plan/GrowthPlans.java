@@ -5,13 +5,13 @@ import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change.ExtendVolume;
 import io.lumeo.storage.plan.Change.GrowFileSystem;
 import io.lumeo.storage.plan.Change.Trim;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +23,7 @@ import java.util.Set;
 record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
-  Draft<Step> extend(ExtendVolume change) throws StorageFailure {
+  ExecutablePlan<Step> extend(ExtendVolume change) throws StorageSystemException {
     var volume = growable(change.volume());
     Guards.isGrowth(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
     builder.touching(volume);
@@ -52,11 +52,11 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     return builder.build();
   }
 
-  private boolean growsFileSystem(VolumeRow volume, WithFileSystem wanted) {
+  private boolean growsFileSystem(VolumeRow volume, FileSystemResize wanted) {
     return switch (wanted) {
       case GROW -> true;
       case LEAVE -> false;
-      case GROW_IF_SEEN ->
+      case GROW_IF_DETECTED ->
           volume.active()
               && context
                   .host()
@@ -66,7 +66,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     };
   }
 
-  private VolumeRow growable(String uuid) throws StorageFailure {
+  private VolumeRow growable(String uuid) throws StorageSystemException {
     var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
@@ -79,7 +79,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     return volume;
   }
 
-  private void checkPool(VolumeRow volume) throws StorageFailure {
+  private void checkPool(VolumeRow volume) throws StorageSystemException {
     var pool = context.group().volume(volume.pool());
     if (volume.isThin() && pool.isPresent()) {
       Guards.poolIsHealthy(context.host(), pool.get());
@@ -117,7 +117,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The volume has the wanted size; its file system may not.
-  private Draft<Step> finishGrowth(VolumeRow volume, boolean withFileSystem) throws StorageFailure {
+  private ExecutablePlan<Step> finishGrowth(VolumeRow volume, boolean withFileSystem) throws StorageSystemException {
     if (withFileSystem && !fillsIt(volume)) {
       contentGrowthSteps(volume, false).forEach(builder::step);
       return builder
@@ -128,7 +128,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     return builder.alreadySo("%s already has this size".formatted(volume.fullName()));
   }
 
-  Draft<Step> growFileSystem(GrowFileSystem change) throws StorageFailure {
+  ExecutablePlan<Step> growFileSystem(GrowFileSystem change) throws StorageSystemException {
     var volume = growable(change.volume());
     builder.touching(volume);
     var steps = contentGrowthSteps(volume, false);
@@ -147,7 +147,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
-  private List<Step> contentGrowthSteps(VolumeRow volume, boolean larger) throws StorageFailure {
+  private List<Step> contentGrowthSteps(VolumeRow volume, boolean larger) throws StorageSystemException {
     if (!volume.active()) {
       throw new Refused(
           "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
@@ -200,7 +200,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
   /// of xfs_growfs do not find it from inside another mount namespace.
-  private List<Step> xfs(VolumeRow volume, Content content) throws StorageFailure {
+  private List<Step> xfs(VolumeRow volume, Content content) throws StorageSystemException {
     Guards.hasTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
@@ -210,7 +210,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
   }
 
-  private List<Step> ext(VolumeRow volume, Content content) throws StorageFailure {
+  private List<Step> ext(VolumeRow volume, Content content) throws StorageSystemException {
     Guards.hasTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
     var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
@@ -243,7 +243,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
         .within(Step.LONG);
   }
 
-  Draft<Step> trim(Trim change) throws StorageFailure {
+  ExecutablePlan<Step> trim(Trim change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);

@@ -13,11 +13,11 @@ import io.lumeo.lvm.report.TargetStatus.ThinPool;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
@@ -191,7 +191,7 @@ public final class Guards {
 
   static void notInUse(VolumeRow volume) throws Busy {
     if (volume.open().isYes()) {
-      boolean isEncrypted = OwnTags.keyFileIn(volume.tags()).isPresent();
+      boolean isEncrypted = VolumeTags.keyFileIn(volume.tags()).isPresent();
       throw new Busy(
           "%s is in use".formatted(volume.fullName()),
           isEncrypted
@@ -246,10 +246,10 @@ public final class Guards {
   }
 
   static void madeByLumeo(VolumeRow volume) throws Refused {
-    if (!volume.tags().contains(OwnTags.MANAGED)) {
+    if (!volume.tags().contains(VolumeTags.MANAGED)) {
       throw new Refused(
           "cannot remove %s: it was not created by Lumeo (no tag %s)"
-              .formatted(volume.fullName(), OwnTags.MANAGED));
+              .formatted(volume.fullName(), VolumeTags.MANAGED));
     }
   }
 
@@ -373,7 +373,7 @@ public final class Guards {
             : snapshot.isThin() && snapshot.poolUuid().equals(volume.poolUuid());
     if (!sharesStorage
         || !snapshot.originUuid().equals(volume.uuid())
-        || OwnTags.isArriving(snapshot.tags())) {
+        || VolumeTags.isIncompleteCopy(snapshot.tags())) {
       throw new Refused(
           "%s is not known to be a snapshot of %s; clone it instead"
               .formatted(snapshot.fullName(), volume.fullName()));

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateClone;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
 import java.util.TreeSet;
 
@@ -15,21 +15,21 @@ public final class InspectionPlans {
   private InspectionPlans() {}
 
   public static String cloneName(PlanId id) {
-    return NAME + id.brief();
+    return NAME + id.shortId();
   }
 
   /// Plans a temporary clone of a thin snapshot.
   ///
-  /// @throws StorageFailure if the pool cannot accept another volume
-  public static Draft<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
-      throws StorageFailure {
+  /// @throws StorageSystemException if the pool cannot accept another volume
+  public static ExecutablePlan<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
+      throws StorageSystemException {
     var name = cloneName(context.id());
 
     Guards.poolAdmitsSnapshotOf(context, snapshot);
     var change = new CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var builder = new LvmPlanBuilder(system, context, change);
     var naming = builder.newClone(change);
-    naming.tags().add(OwnTags.VERIFY);
+    naming.tags().add(VolumeTags.VERIFY);
     return builder
         .backUp()
         .step(SnapshotPlans.thinSnapshot(context, snapshot.name(), naming, true, false))

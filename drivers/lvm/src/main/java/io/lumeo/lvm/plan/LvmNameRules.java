@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.naming.SnapshotNamingRules;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -53,7 +53,7 @@ public final class LvmNameRules {
   private LvmNameRules() {}
 
   /// Returns the snapshot naming rules for a volume group.
-  public static SnapshotNames snapshotNames(String group) {
+  public static SnapshotNamingRules snapshotNames(String group) {
     int length = deviceName(group, "").length() - 1;
     int limit = length <= LONGEST_USUAL_GROUP ? LONGEST_DEVICE_NAME : LONGEST_SNAPSHOT_DEVICE_NAME;
     var noRoom =
@@ -62,7 +62,7 @@ public final class LvmNameRules {
             : ("the volume group name is too long for snapshot names: %d characters"
                 + " (dashes count twice), maximum %d")
                 .formatted(length, LONGEST_GROUP);
-    return new SnapshotNames(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, noRoom);
+    return new SnapshotNamingRules(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, noRoom);
   }
 
   /// The kernel's name of a volume's device. Dashes are doubled, as a single one separates its

@@ -6,12 +6,12 @@ import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.execution.BackupName;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.VolumeUpdate;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageFailure {
+  protected VolumeRef volume(String uuid) throws StorageSystemException {
     return ref(context.volume(uuid));
   }
 
@@ -59,7 +59,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
 
   /// The name of a volume that may get hidden sub-volumes must allow for their suffixes.
   @Override
-  protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
+  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
     var volume = renamed == null ? null : context.volume(renamed);
     boolean mayHaveParts =
         volume == null
@@ -79,7 +79,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageFailure {
+  protected void checkRemovable(String uuid) throws StorageSystemException {
     var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
@@ -93,7 +93,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   /// Renaming and tagging are two commands. They are ordered so that a volume with a trash name
   /// always has the tag with its former name.
   @Override
-  protected void update(VolumeUpdate update) throws StorageFailure {
+  protected void update(VolumeUpdate update) throws StorageSystemException {
     var volume = context.volume(update.uuid());
     var name = update.storedName();
     Guards.visible(volume);
@@ -122,7 +122,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   private void moveToTrash(VolumeRow volume, VolumeUpdate update) {
     var added = update.addedTags();
     if (volume.readOnly()) {
-      added.add(OwnTags.TRASH_READ_ONLY);
+      added.add(VolumeTags.TRASH_READ_ONLY);
     }
     step(VolumePlans.tagging(volume, volume.name(), added, update.removedTags()));
     step(VolumePlans.renaming(context, volume, update.storedName()));
@@ -134,9 +134,9 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   }
 
   @Override
-  protected LvmPlanBuilder remove(String uuid) throws StorageFailure {
+  protected LvmPlanBuilder remove(String uuid) throws StorageSystemException {
     var volume = context.volume(uuid);
-    if (volume.tags().contains(OwnTags.TRASH_READ_ONLY) && !volume.readOnly()) {
+    if (volume.tags().contains(VolumeTags.TRASH_READ_ONLY) && !volume.readOnly()) {
       throw new Refused(
           "%s was made writable in the trash and may hold new data".formatted(volume.fullName()),
           RemedyAction.RESTORE_FROM_TRASH
@@ -206,11 +206,11 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   }
 
   /// Returns an empty plan, for a state that already matches the request.
-  Draft<Step> alreadySo(String why) {
+  ExecutablePlan<Step> alreadySo(String why) {
     return new LvmPlanBuilder(system, context, change).note("%s", why).build();
   }
 
-  public Draft<Step> build() {
+  public ExecutablePlan<Step> build() {
     return build(system, change, context.groupUuid(), context.group().group().sequence());
   }
 }

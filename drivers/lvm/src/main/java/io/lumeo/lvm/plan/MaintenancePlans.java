@@ -4,14 +4,14 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 
 /// Plans for routine maintenance. Each step may be repeated, and none touches data.
 record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
-  Draft<Step> plan(Change.Maintain change) throws StorageFailure {
+  ExecutablePlan<Step> plan(Change.Maintain change) throws StorageSystemException {
     return switch (change.task()) {
       case BACKUP -> backUp();
       case METADATA -> updateMetadata();
@@ -21,7 +21,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     };
   }
 
-  private Draft<Step> backUp() {
+  private ExecutablePlan<Step> backUp() {
     var group = context.groupName();
     return builder
         .step(step("update LVM's backup of " + group, "vgcfgbackup", group))
@@ -29,7 +29,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private Draft<Step> updateMetadata() throws Refused {
+  private ExecutablePlan<Step> updateMetadata() throws Refused {
     var group = context.groupName();
     for (var warning : LvmWarning.in(context.host().report().messages())) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
@@ -52,7 +52,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Resizes only devices that have grown: `pvresize` would also accept an accidental shrink.
-  private Draft<Step> resize() {
+  private ExecutablePlan<Step> resize() {
     var grown =
         context.group().devices().stream()
             .filter(device -> device.unusedBytes() >= context.extentBytes())
@@ -76,7 +76,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     return builder.build();
   }
 
-  private Draft<Step> monitor(VolumeRow volume) throws Refused {
+  private ExecutablePlan<Step> monitor(VolumeRow volume) throws Refused {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
@@ -104,7 +104,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private Draft<Step> autoactivate(VolumeRow volume) throws Refused {
+  private ExecutablePlan<Step> autoactivate(VolumeRow volume) throws Refused {
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);

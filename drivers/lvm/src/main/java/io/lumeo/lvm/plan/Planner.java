@@ -3,11 +3,11 @@ package io.lumeo.lvm.plan;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.util.Optional;
@@ -21,10 +21,10 @@ import java.util.Set;
 public record Planner(String system, DriverRules rules) {
   /// Plans a change.
   ///
-  /// @throws StorageFailure if the change is unsafe or unsupported, its target does not exist, or
+  /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not exist, or
   ///     space is insufficient
-  public Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
-      throws StorageFailure {
+  public ExecutablePlan<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
+      throws StorageSystemException {
     var context = context(host, inputs, change.subject(), id);
     var builder = new LvmPlanBuilder(system, context, change);
     var snapshots = new SnapshotPlans(context, builder);
@@ -68,7 +68,7 @@ public record Planner(String system, DriverRules rules) {
       case Change.RepairPoolMetadata c -> pools.repair(c);
       case Change.SetDiscards c -> pools.setDiscards(c);
       case Change.SetErrorIfNoSpace c -> pools.setErrorIfNoSpace(c);
-      case Change.SetSelfExtension c -> pools.setSelfExtension(c);
+      case Change.SetAutoExtend c -> pools.setSelfExtension(c);
       case Change.AddDevices c -> groups.addDevices(c);
       case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
       case Change.Maintain c -> new MaintenancePlans(context, builder).plan(c);
@@ -95,9 +95,9 @@ public record Planner(String system, DriverRules rules) {
 
   /// Returns the context of the volume group that is or contains the object with this uuid.
   ///
-  /// @throws StorageFailure if there is none, or it may not be changed
+  /// @throws StorageSystemException if there is none, or it may not be changed
   public PlanContext context(HostState host, PlanInputs inputs, String uuid, PlanId id)
-      throws StorageFailure {
+      throws StorageSystemException {
     var group = group(host, uuid).orElseThrow(() -> PlanContext.noVolume(uuid));
     Guards.groupNameIsUsable(group.group().name());
     Guards.writable(host, group);
@@ -111,8 +111,8 @@ public record Planner(String system, DriverRules rules) {
 
   /// Returns the volume group that is or contains the object with this uuid.
   ///
-  /// @throws StorageFailure.Refused if several match
-  public static Optional<LvmReport.Group> group(HostState host, String uuid) throws StorageFailure {
+  /// @throws StorageSystemException.Refused if several match
+  public static Optional<LvmReport.Group> group(HostState host, String uuid) throws StorageSystemException {
     var groups =
         host.report().groups().stream()
             .filter(group ->
@@ -133,7 +133,7 @@ public record Planner(String system, DriverRules rules) {
           Change.CreateVolume _,
           Change.BeginCopy _,
           Change.RollBack _,
-          Change.SetSelfExtension _ ->
+          Change.SetAutoExtend _ ->
           true;
       default -> false;
     };

@@ -5,18 +5,18 @@ import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.inventory.UsageMapping;
 import io.lumeo.lvm.plan.Condition.Kind;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateThinPool;
 import io.lumeo.storage.plan.Change.ExtendPoolData;
 import io.lumeo.storage.plan.Change.ExtendPoolMetadata;
 import io.lumeo.storage.plan.Change.RepairPoolMetadata;
 import io.lumeo.storage.plan.Change.SetDiscards;
 import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
-import io.lumeo.storage.plan.Change.SetSelfExtension;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.Change.SetAutoExtend;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -43,7 +43,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   /// A text dump is several times larger than the metadata.
   private static final long LARGEST_DUMPED_BYTES = 256L << 20;
 
-  Draft<Step> create(CreateThinPool change) throws StorageFailure {
+  ExecutablePlan<Step> create(CreateThinPool change) throws StorageSystemException {
     builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
@@ -103,7 +103,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   private void whole(CreateThinPool change, long data, long metadata, long chunk)
-      throws StorageFailure {
+      throws StorageSystemException {
     var arguments =
         new ArrayList<>(List.of("-y", "--type", "thin-pool", "-l", Long.toString(data)));
     arguments.addAll(List.of("--poolmetadatasize", metadata * context.extentBytes() + "b"));
@@ -124,8 +124,8 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   /// LVM accepts only one device list per pool. To place data and metadata on separate devices,
   /// both are created as volumes and then converted.
   private void fromParts(CreateThinPool change, long data, long metadata, long chunk)
-      throws StorageFailure {
-    var metadataName = "lumeo-meta-" + context.id().brief();
+      throws StorageSystemException {
+    var metadataName = "lumeo-meta-" + context.id().shortId();
     builder.reserveName(metadataName);
     builder
         .step(part(change, change.name(), data, change.dataDevices()))
@@ -154,7 +154,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   private Step part(CreateThinPool change, String name, long extents, List<String> devices)
-      throws StorageFailure {
+      throws StorageSystemException {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
     arguments.addAll(SnapshotPlans.tagsOf(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
@@ -162,7 +162,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     return VolumePlans.creation(context, name, Kind.THICK, arguments);
   }
 
-  Draft<Step> extendData(ExtendPoolData change) throws StorageFailure {
+  ExecutablePlan<Step> extendData(ExtendPoolData change) throws StorageSystemException {
     var pool = pool(change.pool());
     Guards.poolIsHealthy(context.host(), pool);
     Guards.isGrowth(
@@ -196,7 +196,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
-  private long extendedWithIt(VolumeRow pool, long dataExtents) throws StorageFailure {
+  private long extendedWithIt(VolumeRow pool, long dataExtents) throws StorageSystemException {
     long chunk = UsageMapping.chunkBytes(pool);
     if (chunk == 0) {
       return 0;
@@ -217,7 +217,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         Guards.LARGEST_METADATA_BYTES);
   }
 
-  private VolumeRow pool(String uuid) throws StorageFailure {
+  private VolumeRow pool(String uuid) throws StorageSystemException {
     var pool = context.volume(uuid);
     Guards.isAPool(pool);
     Guards.settled(pool);
@@ -235,7 +235,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .orElse(new VolumeRow(pool.row(), List.of()));
   }
 
-  Draft<Step> extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
+  ExecutablePlan<Step> extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
     var pool = pool(change.pool());
     Guards.poolTakesMetadata(context.host(), pool);
     Guards.isGrowth(
@@ -271,7 +271,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  Draft<Step> repair(RepairPoolMetadata change) throws StorageFailure {
+  ExecutablePlan<Step> repair(RepairPoolMetadata change) throws StorageSystemException {
     var pool = pool(change.pool());
     Guards.isWhollyInactive(context, pool);
     Guards.wasNotRepaired(context, pool);
@@ -282,7 +282,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
-    var tags = List.of(OwnTags.REPAIRED, OwnTags.run(context.id()));
+    var tags = List.of(VolumeTags.REPAIRED, VolumeTags.planTag(context.id()));
     builder.touching(pool).backUp();
     if (pool.metadataBytes() <= LARGEST_DUMPED_BYTES) {
       dumpMetadata(pool);
@@ -346,7 +346,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .expect("the readable metadata is saved in %s.gz", file);
   }
 
-  Draft<Step> setDiscards(SetDiscards change) throws StorageFailure {
+  ExecutablePlan<Step> setDiscards(SetDiscards change) throws StorageSystemException {
     var pool = pool(change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
@@ -377,7 +377,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  Draft<Step> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
+  ExecutablePlan<Step> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
     var pool = pool(change.pool());
     var name = pool.fullName();
     builder.touching(pool);
@@ -403,7 +403,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  Draft<Step> setSelfExtension(SetSelfExtension change) throws StorageFailure {
+  ExecutablePlan<Step> setSelfExtension(SetAutoExtend change) throws StorageSystemException {
     var pool = pool(change.pool());
     var rule = change.rule();
     checkRule(rule);
@@ -451,7 +451,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private static void checkRule(@Nullable SelfExtension rule) throws Refused {
+  private static void checkRule(@Nullable AutoExtendRule rule) throws Refused {
     if (rule != null
         && (rule.thresholdPercent() < 50
             || rule.thresholdPercent() > 99
@@ -464,7 +464,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private static Step writeProfile(String directory, String name, @Nullable SelfExtension rule)
+  private static Step writeProfile(String directory, String name, @Nullable AutoExtendRule rule)
       throws Refused {
     Names.checkFile(name);
     var file = directory + "/" + name + ".profile";

@@ -3,11 +3,11 @@ package io.lumeo.lvm.plan;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.RollBack;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -24,14 +24,14 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
   private static final String REPLACEMENT_NAME = "lumeo-rollback-";
 
-  Draft<Step> rollBack(RollBack change) throws StorageFailure {
+  ExecutablePlan<Step> rollBack(RollBack change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var snapshot = context.volume(change.snapshot());
     Guards.visible(volume);
     Guards.visible(snapshot);
     Guards.settled(volume);
     Guards.settled(snapshot);
-    OwnTags.checkNotInTrash(volume.tags());
+    VolumeTags.checkNotInTrash(volume.tags());
     Guards.isSnapshotOf(snapshot, volume);
     if (volume.isThinSnapshot() && volume.readOnly()) {
       throw new Refused(
@@ -75,7 +75,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
   private void checkNoLeftoverReplacement(VolumeRow volume) throws Refused {
     for (var other : context.group().volumes()) {
       if (!other.uuid().equals(volume.uuid())
-          && other.tags().contains(OwnTags.identity(volume.uuid()))) {
+          && other.tags().contains(VolumeTags.identity(volume.uuid()))) {
         throw new Refused(
             "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove"
                 .formatted(other.fullName()));
@@ -90,7 +90,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// Tags the snapshots that other programs took, before LVM forgets their origin.
   private void recordOrigins(VolumeRow volume, RollBack change) {
-    var tag = new TreeSet<>(List.of(OwnTags.origin(volume.uuid())));
+    var tag = new TreeSet<>(List.of(VolumeTags.origin(volume.uuid())));
     for (var other : context.group().volumes()) {
       boolean stays = change.keepSnapshot() || !other.uuid().equals(change.snapshot());
       if (stays && other.originUuid().equals(volume.uuid()) && !other.tags().containsAll(tag)) {
@@ -99,7 +99,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageFailure {
+  private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageSystemException {
     var naming = builder.newSnapshot(volume.uuid(), name, List.of());
     if (snapshot.isThin()) {
       Guards.poolAdmitsSnapshotOf(context, volume);
@@ -117,14 +117,14 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
-  private String keep(VolumeRow snapshot) throws StorageFailure {
+  private String keep(VolumeRow snapshot) throws StorageSystemException {
     if (!snapshot.isThin()) {
       throw new Refused(
           ("cannot keep classic snapshot %s because the merge consumes it; roll back"
               + " without keeping it, or copy it manually first")
               .formatted(snapshot.fullName()));
     }
-    var merging = MERGING_NAME + context.id().brief();
+    var merging = MERGING_NAME + context.id().shortId();
     builder.reserveName(merging);
     Guards.poolAdmitsSnapshotOf(context, snapshot);
     builder
@@ -161,9 +161,9 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
   /// that undoing the plan loses no write.
-  private void replace(VolumeRow volume, VolumeRow snapshot) throws StorageFailure {
+  private void replace(VolumeRow volume, VolumeRow snapshot) throws StorageSystemException {
     var name = volume.fullName();
-    var temporary = REPLACEMENT_NAME + context.id().brief();
+    var temporary = REPLACEMENT_NAME + context.id().shortId();
     Guards.notInUse(volume);
     Guards.poolAdmitsSnapshotOf(context, snapshot);
     builder.reserveName(temporary);
@@ -226,16 +226,16 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
 
   private SortedSet<String> inheritedTags(VolumeRow predecessor) {
     var tags = new TreeSet<>(predecessor.tags());
-    tags.removeIf(tag -> OwnTags.runIn(List.of(tag)).isPresent());
-    tags.add(OwnTags.run(context.id()));
-    tags.add(OwnTags.identity(predecessor.uuid()));
+    tags.removeIf(tag -> VolumeTags.planIdIn(List.of(tag)).isPresent());
+    tags.add(VolumeTags.planTag(context.id()));
+    tags.add(VolumeTags.identity(predecessor.uuid()));
     if (!predecessor.originUuid().isEmpty()) {
-      tags.add(OwnTags.origin(predecessor.originUuid()));
+      tags.add(VolumeTags.origin(predecessor.originUuid()));
     }
-    predecessor.sequence().map(OwnTags::sequence).ifPresent(tags::add);
+    predecessor.sequence().map(VolumeTags::sequence).ifPresent(tags::add);
     var createdAt = predecessor.createdAt();
     if (createdAt != null) {
-      tags.add(OwnTags.created(createdAt));
+      tags.add(VolumeTags.created(createdAt));
     }
     return tags;
   }

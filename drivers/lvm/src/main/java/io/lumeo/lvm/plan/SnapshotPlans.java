@@ -2,16 +2,16 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateClone;
 import io.lumeo.storage.plan.Change.CreateSnapshot;
 import io.lumeo.storage.plan.Change.ExtendSnapshotStore;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Draft;
-import io.lumeo.storage.plan.PlanBuilder.Naming;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanBuilder.NameAndTags;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +26,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
   /// Beyond this number, classic snapshots noticeably slow down writes to their origin.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
-  Draft<Step> create(CreateSnapshot change) throws StorageFailure {
+  ExecutablePlan<Step> create(CreateSnapshot change) throws StorageSystemException {
     var origin = originOf(change.volume());
     var naming = builder.newSnapshot(origin.uuid(), change.name(), change.tags());
     if (change.store() != null) {
@@ -40,7 +40,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     return thin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
   }
 
-  private VolumeRow originOf(String uuid) throws StorageFailure {
+  private VolumeRow originOf(String uuid) throws StorageSystemException {
     var origin = context.volume(uuid);
     Guards.visible(origin);
     Guards.isNotAPool(origin);
@@ -51,8 +51,8 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
   }
 
   private LvmPlanBuilder thin(
-      VolumeRow source, Naming naming, boolean active, boolean readOnly, String kind)
-      throws StorageFailure {
+      VolumeRow source, NameAndTags naming, boolean active, boolean readOnly, String kind)
+      throws StorageSystemException {
     Guards.poolAdmitsSnapshotOf(context, source);
     return builder
         .backUp()
@@ -67,7 +67,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// The step that creates a thin snapshot. `sourceName` is the source's name when the step runs.
   static Step thinSnapshot(
-      PlanContext context, String sourceName, Naming naming, boolean active, boolean readOnly) {
+      PlanContext context, String sourceName, NameAndTags naming, boolean active, boolean readOnly) {
     var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(skippedAtBoot(active));
@@ -89,9 +89,9 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     return active ? List.of("-ky", "-K") : List.of("-ky");
   }
 
-  private Draft<Step> classic(
-      CreateSnapshot change, Naming naming, VolumeRow origin, StoreSize size)
-      throws StorageFailure {
+  private ExecutablePlan<Step> classic(
+      CreateSnapshot change, NameAndTags naming, VolumeRow origin, StoreSize size)
+      throws StorageSystemException {
     Guards.thinTakesNoStore(origin);
     Guards.cacheTakesSnapshots(context, origin);
     var store = CowStore.of(origin.sizeBytes(), context.extentBytes());
@@ -139,7 +139,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// The step that creates a classic snapshot.
   static Step classicSnapshot(
-      PlanContext context, VolumeRow origin, Naming naming, long extents, boolean readOnly) {
+      PlanContext context, VolumeRow origin, NameAndTags naming, long extents, boolean readOnly) {
     var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s", "-l", Long.toString(extents)));
     if (readOnly) {
@@ -147,7 +147,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     }
     arguments.addAll(List.of("-n", name));
     arguments.addAll(tagsOf(context, naming.tags()));
-    arguments.addAll(List.of("--addtag", OwnTags.sequence(context.group().group().sequence())));
+    arguments.addAll(List.of("--addtag", VolumeTags.sequence(context.group().group().sequence())));
     arguments.add(origin.fullName());
     var title = "take the classic snapshot %s".formatted(context.in(name));
     return VolumePlans.creation(context, title, name, Condition.Kind.CLASSIC_SNAPSHOT, arguments);
@@ -156,16 +156,16 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
   /// The options that add these tags. A snapshot of an encrypted volume inherits its key tag.
   static List<String> tagsOf(PlanContext context, Collection<String> tags) {
     var all = new TreeSet<>(tags);
-    var origin = OwnTags.originIn(tags).orElse("");
+    var origin = VolumeTags.originIn(tags).orElse("");
     context.group().volumes().stream()
         .filter(volume -> volume.uuid().equals(origin))
-        .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
-        .map(OwnTags::keyFile)
+        .flatMap(volume -> VolumeTags.keyFileIn(volume.tags()).stream())
+        .map(VolumeTags::keyFile)
         .forEach(all::add);
     return all.stream().flatMap(tag -> Stream.of("--addtag", tag)).toList();
   }
 
-  Draft<Step> cloneOf(CreateClone change) throws StorageFailure {
+  ExecutablePlan<Step> cloneOf(CreateClone change) throws StorageSystemException {
     var source = originOf(change.source());
     var naming = builder.newClone(change);
     if (!source.isThin()) {
@@ -181,7 +181,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  Draft<Step> extendStore(ExtendSnapshotStore change) throws StorageFailure {
+  ExecutablePlan<Step> extendStore(ExtendSnapshotStore change) throws StorageSystemException {
     var snapshot = context.volume(change.snapshot());
     Guards.visible(snapshot);
     if (!snapshot.isClassicSnapshot()) {

@@ -2,9 +2,9 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.lvm.report.SegmentRow;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Layout;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.util.List;
 
 /// The extents needed to grow a volume, given its layout.
@@ -15,7 +15,7 @@ import java.util.List;
 public record SpaceDemand(long extents, long taken, long devices) {
 
   /// Computes the requirement for appending `more` extents to a volume.
-  static SpaceDemand of(VolumeRow volume, long more) throws StorageFailure {
+  static SpaceDemand of(VolumeRow volume, long more) throws StorageSystemException {
     if (volume.segments().isEmpty()) {
       return new SpaceDemand(more, more, 1);
     }
@@ -31,12 +31,12 @@ public record SpaceDemand(long extents, long taken, long devices) {
 
   /// The layout, for choosing a growth size. Parity counts as a full copy, which errs on the large
   /// side.
-  public static Layout layout(VolumeRow volume) {
+  public static RaidLayout layout(VolumeRow volume) {
     if (volume.segments().isEmpty()) {
-      return Layout.PLAIN;
+      return RaidLayout.LINEAR;
     }
     var spread = Spread.of(volume.segments().getLast());
-    return new Layout((int) spread.data(), (int) Math.ceilDiv(spread.devices(), spread.data()));
+    return new RaidLayout((int) spread.data(), (int) Math.ceilDiv(spread.devices(), spread.data()));
   }
 
   /// Stripe geometry of a segment: its devices, and how many of them hold distinct data.
@@ -59,7 +59,7 @@ public record SpaceDemand(long extents, long taken, long devices) {
   }
 
   /// Checks that the group has the space outside its reserve.
-  void checkRoom(PlanContext context) throws StorageFailure {
+  void checkRoom(PlanContext context) throws StorageSystemException {
     if (taken > 0) {
       context.checkRoom(taken, List.of());
       checkSpread(context);
@@ -67,7 +67,7 @@ public record SpaceDemand(long extents, long taken, long devices) {
   }
 
   /// Checks for the space, reserve included.
-  void checkRoomWithReserve(PlanContext context, long besides) throws StorageFailure {
+  void checkRoomWithReserve(PlanContext context, long besides) throws StorageSystemException {
     context.checkRoomWithReserve(taken + besides);
     checkSpread(context);
   }

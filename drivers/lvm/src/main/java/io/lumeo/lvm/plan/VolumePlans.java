@@ -2,12 +2,12 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateVolume;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -17,14 +17,14 @@ import java.util.TreeSet;
 
 /// Plans that create and activate volumes, and the steps that other plans share.
 record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
-  Draft<Step> create(CreateVolume change) throws StorageFailure {
+  ExecutablePlan<Step> create(CreateVolume change) throws StorageSystemException {
     var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
       throw new Refused("the volume size must be positive");
     }
     if (change.keyFile() != null) {
       EncryptionPlans.check(context, change.sizeBytes(), change.keyFile());
-      tags.add(OwnTags.keyFile(change.keyFile()));
+      tags.add(VolumeTags.keyFile(change.keyFile()));
     }
     long extents = context.extents(change.sizeBytes());
     if (extents * context.extentBytes() != change.sizeBytes()) {
@@ -36,8 +36,8 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         : thin(change, extents, tags);
   }
 
-  private Draft<Step> thick(CreateVolume change, long extents, Set<String> tags)
-      throws StorageFailure {
+  private ExecutablePlan<Step> thick(CreateVolume change, long extents, Set<String> tags)
+      throws StorageSystemException {
     context.checkRoom(extents, List.of());
     // -y wipes stale signatures in the allocated space without prompting.
     var arguments =
@@ -50,8 +50,8 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private Draft<Step> thin(CreateVolume change, long extents, Set<String> tags)
-      throws StorageFailure {
+  private ExecutablePlan<Step> thin(CreateVolume change, long extents, Set<String> tags)
+      throws StorageSystemException {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
@@ -90,7 +90,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         context, "create volume %s".formatted(context.in(name)), name, kind, arguments);
   }
 
-  Draft<Step> activate(Activate change) throws StorageFailure {
+  ExecutablePlan<Step> activate(Activate change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     builder.touching(volume);
@@ -109,7 +109,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         : deactivate(volume);
   }
 
-  private Draft<Step> completeMerge(VolumeRow volume) throws StorageFailure {
+  private ExecutablePlan<Step> completeMerge(VolumeRow volume) throws StorageSystemException {
     Guards.notInUse(volume);
     var snapshot =
         context.group().volumes().stream()
@@ -188,7 +188,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         .undoneBy(LvmCommand.of("lvchange", "-ay", "-K", full));
   }
 
-  private Draft<Step> deactivate(VolumeRow volume) throws StorageFailure {
+  private ExecutablePlan<Step> deactivate(VolumeRow volume) throws StorageSystemException {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
           "%s is a classic snapshot, and deactivating it would also deactivate its origin"

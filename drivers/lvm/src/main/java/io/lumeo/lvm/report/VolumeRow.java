@@ -3,7 +3,7 @@ package io.lumeo.lvm.report;
 import io.lumeo.lvm.health.Diagnosis;
 import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.lvm.transfer.ThinDelta;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +33,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
 
   /// Whether a rollback created it in place of another logical volume.
   public boolean isReplacement() {
-    return OwnTags.identityIn(row.list("lv_tags")).isPresent();
+    return VolumeTags.identityIn(row.list("lv_tags")).isPresent();
   }
 
   /// The name without the brackets that LVM puts round a hidden one.
@@ -113,7 +113,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
   /// The uuid of the volume that it is a snapshot or clone of, or empty. The tag takes precedence,
   /// because a rollback clears or changes LVM's record. For a copy it is the volume on the source.
   public String originUuid() {
-    return OwnTags.originIn(row.list("lv_tags"))
+    return VolumeTags.originIn(row.list("lv_tags"))
         .orElseGet(() -> isCached() || isReplacement() ? "" : row.text("origin_uuid"));
   }
 
@@ -140,7 +140,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
   /// The creation time, or null if unknown. A snapshot recreated for a merge keeps the original's
   /// time; otherwise retention would take it for today's newest and delete the real one.
   public @Nullable Instant createdAt() {
-    var before = OwnTags.createdIn(row.list("lv_tags"));
+    var before = VolumeTags.createdIn(row.list("lv_tags"));
     if (before.isPresent()) {
       return before.get();
     }
@@ -151,7 +151,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
   /// The position of a snapshot in the order of creation. LVM gives a new thin volume a higher id
   /// than all others of its pool; classic snapshots and replacements have a tag.
   public Optional<Long> sequence() {
-    return OwnTags.sequenceIn(row.list("lv_tags"))
+    return VolumeTags.sequenceIn(row.list("lv_tags"))
         .or(() -> isThinSnapshot() ? Optional.of(ThinDelta.id(this)) : Optional.empty());
   }
 
@@ -278,13 +278,13 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
   /// for others, whether it is set up for writing.
   public boolean isThinSnapshot() {
     var tags = tags();
-    if (!isThin() || tags.contains(OwnTags.CLONE)) {
+    if (!isThin() || tags.contains(VolumeTags.CLONE)) {
       return false;
     }
     boolean hasOrigin =
         !originUuid().isEmpty() || (role().contains("thinsnapshot") && !isReplacement());
     boolean isAtRest = readOnly() || (skipsActivation() && !open().isYes());
-    return hasOrigin && (tags.contains(OwnTags.MANAGED) || isAtRest || Diagnosis.isMerging(this));
+    return hasOrigin && (tags.contains(VolumeTags.MANAGED) || isAtRest || Diagnosis.isMerging(this));
   }
 
   /// Whether it has classic snapshots: then it cannot be extended while active.

@@ -5,10 +5,10 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.plan.Step;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.RunDigest;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It is padded with zero targets, which take no space. Otherwise udev could confuse it with the
 /// volume's file system and mount it by uuid.
-final class DeviceParts implements VolumeParts {
-  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / UnitFormat.SECTOR_BYTES;
-  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / UnitFormat.SECTOR_BYTES;
+final class DeviceParts implements VolumeRangeChannel {
+  private static final int SECTORS_BEFORE = PaddedDigest.LEADING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
+  private static final int SECTORS_BEHIND = PaddedDigest.TRAILING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
   private static final String AT_ONCE = "bs=1048576";
 
   private final HostCommands host;
@@ -34,7 +34,7 @@ final class DeviceParts implements VolumeParts {
   /// Removes the device and whatever else was set up for it.
   interface Cleanup extends AutoCloseable {
     @Override
-    void close() throws StorageFailure;
+    void close() throws StorageSystemException;
   }
 
   /// @param name of a device that was [created][#create]
@@ -50,8 +50,8 @@ final class DeviceParts implements VolumeParts {
   /// @param name an unused name, recorded for cleanup in case this process is killed
   /// @param volume the device of the volume
   static void create(
-      HostCommands host, String name, String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+      HostCommands host, String name, String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     var create =
         writable
             ? HostCommand.of("dmsetup", "create", name)
@@ -60,7 +60,7 @@ final class DeviceParts implements VolumeParts {
   }
 
   /// The device-mapper table: start, length and target of each extent, in sectors.
-  static String table(String volume, List<Extent> parts) {
+  static String table(String volume, List<VolumeRange> parts) {
     var table = new StringBuilder("0 %d zero\n".formatted(SECTORS_BEFORE));
     long at = SECTORS_BEFORE;
     for (var part : parts) {
@@ -88,7 +88,7 @@ final class DeviceParts implements VolumeParts {
 
   /// Sequential reads share one `dd` process.
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
     if (reading == null || reading.position() != position) {
       endStreams();
       var read =
@@ -96,7 +96,7 @@ final class DeviceParts implements VolumeParts {
                   "dd",
                   "if=" + device(),
                   AT_ONCE,
-                  "skip=" + (RunDigest.BEFORE_BYTES + position),
+                  "skip=" + (PaddedDigest.LEADING_PAD_BYTES + position),
                   "count=" + (sizeBytes - position),
                   "iflag=skip_bytes,count_bytes,fullblock",
                   "status=none")
@@ -108,7 +108,7 @@ final class DeviceParts implements VolumeParts {
 
   /// Sequential writes share one `dd` process, which syncs before it exits.
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageFailure {
+  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
     if (writing == null || writing.position() != position) {
       endStreams();
       var write =
@@ -116,7 +116,7 @@ final class DeviceParts implements VolumeParts {
                   "dd",
                   "of=" + device(),
                   AT_ONCE,
-                  "seek=" + (RunDigest.BEFORE_BYTES + position),
+                  "seek=" + (PaddedDigest.LEADING_PAD_BYTES + position),
                   "iflag=fullblock",
                   "oflag=seek_bytes",
                   "conv=notrunc,nocreat,fsync",
@@ -128,7 +128,7 @@ final class DeviceParts implements VolumeParts {
   }
 
   /// Ends the open `dd`.
-  private void endStreams() throws StorageFailure {
+  private void endStreams() throws StorageSystemException {
     var read = reading;
     var written = writing;
     reading = null;
@@ -143,14 +143,14 @@ final class DeviceParts implements VolumeParts {
 
   /// Verifies the discard: a pool may ignore it, or a partial chunk.
   @Override
-  public void empty() throws StorageFailure {
+  public void zero() throws StorageSystemException {
     endStreams();
     host.run(HostCommand.of("blkdiscard", device()).withTimeout(Step.LONG));
     var isEmpty =
         HostCommand.of(
                 "cmp",
                 "--quiet",
-                "--bytes=" + (sizeBytes + RunDigest.BEFORE_BYTES),
+                "--bytes=" + (sizeBytes + PaddedDigest.LEADING_PAD_BYTES),
                 device(),
                 "/dev/zero")
             .withTimeout(Step.LONG);
@@ -161,7 +161,7 @@ final class DeviceParts implements VolumeParts {
                   "if=/dev/zero",
                   "of=" + device(),
                   AT_ONCE,
-                  "seek=" + RunDigest.BEFORE_BYTES,
+                  "seek=" + PaddedDigest.LEADING_PAD_BYTES,
                   "count=" + sizeBytes,
                   "iflag=count_bytes,fullblock",
                   "oflag=seek_bytes",
@@ -172,7 +172,7 @@ final class DeviceParts implements VolumeParts {
   }
 
   @Override
-  public byte[] digest() throws StorageFailure {
+  public byte[] digest() throws StorageSystemException {
     endStreams();
     var sum = host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(Step.LONG));
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
@@ -180,7 +180,7 @@ final class DeviceParts implements VolumeParts {
 
   /// Also runs on an interrupted thread, or the device would leak.
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin();
         cleanup) {
       endStreams();
@@ -188,7 +188,7 @@ final class DeviceParts implements VolumeParts {
   }
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.
-  static void remove(HostCommands host, String name) throws StorageFailure {
+  static void remove(HostCommands host, String name) throws StorageSystemException {
     var command = HostCommand.of("dmsetup", "remove", "--retry", name);
     var removed = host.run(command);
     if (!removed.succeeded() && host.run(HostCommand.of("dmsetup", "info", name)).succeeded()) {

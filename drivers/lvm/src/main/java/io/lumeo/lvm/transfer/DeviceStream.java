@@ -2,9 +2,9 @@ package io.lumeo.lvm.transfer;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channel;
@@ -31,14 +31,14 @@ final class DeviceStream {
   ///
   /// @param position the device offset at which its output begins
   static DeviceStream reading(HostCommands host, HostCommand command, long position)
-      throws StorageFailure {
+      throws StorageSystemException {
     var pipe = pipe();
     return begin(host, pipe, command.withSink(pipe.sink()), pipe.sink(), position);
   }
 
   /// Starts a command to write to.
   static DeviceStream writing(HostCommands host, HostCommand command, long position)
-      throws StorageFailure {
+      throws StorageSystemException {
     var pipe = pipe();
     return begin(host, pipe, command.withSource(pipe.source()), pipe.source(), position);
   }
@@ -69,7 +69,7 @@ final class DeviceStream {
     return position;
   }
 
-  ByteBuffer take(int lengthBytes) throws StorageFailure {
+  ByteBuffer take(int lengthBytes) throws StorageSystemException {
     var bytes = ByteBuffer.allocate(lengthBytes);
     try {
       int read;
@@ -89,7 +89,7 @@ final class DeviceStream {
     return bytes.flip();
   }
 
-  void give(ByteBuffer bytes) throws StorageFailure {
+  void give(ByteBuffer bytes) throws StorageSystemException {
     position += bytes.remaining();
     var rest = bytes.duplicate();
     try {
@@ -104,7 +104,7 @@ final class DeviceStream {
     }
   }
 
-  private StorageFailure interrupted(IOException e) {
+  private StorageSystemException interrupted(IOException e) {
     return Thread.currentThread().isInterrupted()
         ? new Cancelled("the volume transfer on %s was interrupted".formatted(host.host()))
         : new CommandFailed(
@@ -112,17 +112,17 @@ final class DeviceStream {
   }
 
   /// Closes the command's input and waits until all is written.
-  void finish() throws StorageFailure {
+  void finish() throws StorageSystemException {
     close(pipe.sink());
     await();
   }
 
   /// Stops reading. The command may then fail on its next write, which is ignored.
-  void abandon() throws StorageFailure {
+  void abandon() throws StorageSystemException {
     close(pipe.source());
     try {
       await();
-    } catch (CommandFailed | StorageFailure.Unreachable notReadToItsEnd) {
+    } catch (CommandFailed | StorageSystemException.Unreachable notReadToItsEnd) {
       return;
     }
   }
@@ -135,11 +135,11 @@ final class DeviceStream {
     }
   }
 
-  private void await() throws StorageFailure {
+  private void await() throws StorageSystemException {
     try {
       command.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageFailure failure) {
+      if (e.getCause() instanceof StorageSystemException failure) {
         throw failure;
       }
       throw new IllegalStateException(e.getCause());

@@ -6,9 +6,9 @@ import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.plan.Guards;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.StateFiles;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import java.time.Duration;
 ///
 /// @param marks holds the marker files
 /// @param locks allow one reader per pool, as each would release the other's snapshot
-public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
+public record MetadataSnapshots(HostCommands host, Path marks, PoolLockManager locks) {
   /// A pool stops when its metadata is full. LVM also rejects thin snapshots above this usage.
   private static final int MOST_METADATA_PERCENT = 75;
 
@@ -38,7 +38,7 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     /// Reads the metadata.
     ///
     /// @param device the metadata device
-    T from(String device) throws StorageFailure;
+    T from(String device) throws StorageSystemException;
   }
 
   /// Whether the pool may have a leftover reservation.
@@ -49,8 +49,8 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
   ///
-  /// @throws StorageFailure if the host is unreachable or a marker cannot be removed
-  public void releaseLeftovers(HostState state) throws StorageFailure {
+  /// @throws StorageSystemException if the host is unreachable or a marker cannot be removed
+  public void releaseLeftovers(HostState state) throws StorageSystemException {
     for (var pool : state.report().thinPools().toList()) {
       if (pool.active() && isMarked(pool.uuid())) {
         releaseIfUnlocked(pool);
@@ -58,12 +58,12 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     }
   }
 
-  private void releaseIfUnlocked(VolumeRow pool) throws StorageFailure {
-    try (var held = locks.takeIfFree(pool.uuid(), what(pool)).orElse(null)) {
+  private void releaseIfUnlocked(VolumeRow pool) throws StorageSystemException {
+    try (var held = locks.tryAcquire(pool.uuid(), what(pool)).orElse(null)) {
       if (held != null) {
         release(pool.deviceName(), marks.resolve(pool.uuid()));
       }
-    } catch (StorageFailure.CommandFailed notNow) {
+    } catch (StorageSystemException.CommandFailed notNow) {
       // Harmless: the marker stays, so the next caller retries.
       return;
     }
@@ -76,11 +76,11 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
   /// Reserves the metadata snapshot while the callback runs. Under the lock, any marker is stale.
   /// Its snapshot may be filling the metadata, so it is released before the space check.
   ///
-  /// @throws StorageFailure.Refused if the pool has too little free metadata space
-  <T> T during(HostState state, VolumeRow pool, Reading<T> reading) throws StorageFailure {
+  /// @throws StorageSystemException.Refused if the pool has too little free metadata space
+  <T> T during(HostState state, VolumeRow pool, Reading<T> reading) throws StorageSystemException {
     var device = pool.deviceName();
     var mark = marks.resolve(pool.uuid());
-    try (var _ = locks.take(pool.uuid(), what(pool))) {
+    try (var _ = locks.acquire(pool.uuid(), what(pool))) {
       if (Files.exists(mark)) {
         release(device, mark);
       }
@@ -88,7 +88,7 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
       create(mark);
       try {
         host.expectSuccess(message(device, "reserve_metadata_snap"));
-      } catch (StorageFailure.CommandFailed notReserved) {
+      } catch (StorageSystemException.CommandFailed notReserved) {
         // Another program holds it, so it must not be released.
         remove(mark);
         throw notReserved;
@@ -106,10 +106,10 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     return pool.metadataPercent().orElse(0) > MOST_METADATA_PERCENT;
   }
 
-  private static void hasRoom(HostState state, VolumeRow pool) throws StorageFailure.Refused {
+  private static void hasRoom(HostState state, VolumeRow pool) throws StorageSystemException.Refused {
     Guards.poolIsHealthy(state, pool);
     if (isTooFull(pool)) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           ("the metadata of %s is more than %d %% full and could fill up while it is read;"
               + " extend it first")
               .formatted(pool.fullName(), MOST_METADATA_PERCENT));
@@ -121,7 +121,7 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
   }
 
   /// Also runs on an interrupted thread, or the snapshot would leak.
-  private void release(String device, Path mark) throws StorageFailure {
+  private void release(String device, Path mark) throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       var command = message(device, "release_metadata_snap");
       var released = host.run(command);
@@ -132,21 +132,21 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     }
   }
 
-  private static void create(Path mark) throws StorageFailure {
+  private static void create(Path mark) throws StorageSystemException {
     try {
-      StateFiles.write(mark, "");
+      StateFileWriter.write(mark, "");
     } catch (IOException e) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot read the pool metadata: cannot write %s: %s"
               .formatted(mark, e.getMessage()));
     }
   }
 
-  private static void remove(Path mark) throws StorageFailure {
+  private static void remove(Path mark) throws StorageSystemException {
     try {
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageFailure.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
+      throw new StorageSystemException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
   }
 }

@@ -4,12 +4,12 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.VolumeParts;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.StateFiles;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import java.util.Optional;
 ///
 /// @param marks the directory of the markers, each named as its device and naming the volume to
 ///   deactivate afterwards
-public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation activation) {
+public record OpenParts(HostCommands host, Path marks, PoolLockManager locks, Activation activation) {
   private static final String PREFIX = "lumeo-parts-";
 
   /// A volume that is active only while parts of it are open.
@@ -35,18 +35,18 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
   public interface Activation {
     /// Sets the activation state.
     ///
-    /// @throws StorageFailure if LVM cannot change it
-    void set(Inactive volume, boolean active) throws StorageFailure;
+    /// @throws StorageSystemException if LVM cannot change it
+    void set(Inactive volume, boolean active) throws StorageSystemException;
   }
 
   /// Opens extents of a volume as one device, activating the volume if needed.
   ///
-  /// @throws StorageFailure if the marker, the activation or the mapping fails
-  public VolumeParts open(
-      PlanId id, String device, Optional<Inactive> inactive, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  /// @throws StorageSystemException if the marker, the activation or the mapping fails
+  public VolumeRangeChannel open(
+      PlanId id, String device, Optional<Inactive> inactive, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
-    var held = locks.take(name, "parts of " + device);
+    var held = locks.acquire(name, "parts of " + device);
     DeviceParts.Cleanup cleanup =
         () -> {
           try (held) {
@@ -63,8 +63,8 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       } else {
         DeviceParts.create(host, name, device, parts, writable);
       }
-      return new DeviceParts(host, name, Extent.sum(parts), cleanup);
-    } catch (StorageFailure e) {
+      return new DeviceParts(host, name, VolumeRange.totalBytes(parts), cleanup);
+    } catch (StorageSystemException e) {
       // A cleanup failure is suppressed; the marker stays for the next caller.
       try (cleanup) {
         throw e;
@@ -74,11 +74,11 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
 
   /// The device mapper cannot map a volume that is mounted, but it can map a loop device on it.
   /// Direct I/O bypasses the buffers that the file system has changed in memory.
-  private void createOnActive(String name, String device, List<Extent> parts)
-      throws StorageFailure {
+  private void createOnActive(String name, String device, List<VolumeRange> parts)
+      throws StorageSystemException {
     try {
       DeviceParts.create(host, name, device, parts, false);
-    } catch (StorageFailure.CommandFailed direct) {
+    } catch (StorageSystemException.CommandFailed direct) {
       try (var _ = DeferredInterrupt.begin()) {
         var sectorBytes = host.expectSuccess(HostCommand.of("blockdev", "--getss", device)).strip();
         var loop =
@@ -98,7 +98,7 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
             () -> host.expectSuccess(HostCommand.of("losetup", "--detach", loop))) {
           DeviceParts.create(host, name, loop, parts, false);
         }
-      } catch (StorageFailure.CommandFailed throughLoop) {
+      } catch (StorageSystemException.CommandFailed throughLoop) {
         direct.addSuppressed(throughLoop);
         throw direct;
       }
@@ -109,9 +109,9 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
   /// open the mapping even while a thin pool holds the device.
   <T> T throughMapping(
       PlanId id, String device, long sizeBytes, MetadataSnapshots.Reading<T> reading)
-      throws StorageFailure {
+      throws StorageSystemException {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
-    try (var _ = locks.take(name, "parts of " + device);
+    try (var _ = locks.acquire(name, "parts of " + device);
         DeviceParts.Cleanup _ = () -> release(name)) {
       mark(name, Optional.empty());
       host.expectSuccess(
@@ -122,18 +122,18 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
   }
 
   /// Records the device before it is created.
-  void mark(String name, Optional<Inactive> inactive) throws StorageFailure {
+  void mark(String name, Optional<Inactive> inactive) throws StorageSystemException {
     var mark = marks.resolve(name);
     try {
-      StateFiles.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
+      StateFileWriter.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
     } catch (IOException e) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot open the volume: cannot write %s: %s".formatted(mark, e.getMessage()));
     }
   }
 
   /// The marker is deleted last, so that a failed cleanup is retried.
-  private void release(String name) throws StorageFailure {
+  private void release(String name) throws StorageSystemException {
     DeviceParts.remove(host, name);
     var mark = marks.resolve(name);
     try {
@@ -143,46 +143,46 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       }
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageFailure.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
+      throw new StorageSystemException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
-    locks.forget(name);
+    locks.delete(name);
   }
 
   /// Whether there may be leftovers.
   ///
-  /// @throws StorageFailure if the marker directory cannot be read
-  public boolean isAnyMarked() throws StorageFailure {
+  /// @throws StorageSystemException if the marker directory cannot be read
+  public boolean isAnyMarked() throws StorageSystemException {
     return !marked().isEmpty();
   }
 
   /// Removes the devices left by killed processes.
   ///
-  /// @throws StorageFailure if the markers cannot be accessed or the host is unreachable
-  public void releaseLeftovers() throws StorageFailure {
+  /// @throws StorageSystemException if the markers cannot be accessed or the host is unreachable
+  public void releaseLeftovers() throws StorageSystemException {
     for (var name : marked()) {
       releaseIfUnlocked(name);
     }
   }
 
-  private void releaseIfUnlocked(String name) throws StorageFailure {
-    try (var held = locks.takeIfFree(name, name).orElse(null)) {
+  private void releaseIfUnlocked(String name) throws StorageSystemException {
+    try (var held = locks.tryAcquire(name, name).orElse(null)) {
       if (held != null) {
         release(name);
       }
-    } catch (StorageFailure.CommandFailed notNow) {
+    } catch (StorageSystemException.CommandFailed notNow) {
       // It stays marked for a retry, and blocks no other volume.
       return;
     }
   }
 
-  private List<String> marked() throws StorageFailure {
+  private List<String> marked() throws StorageSystemException {
     if (!Files.isDirectory(marks)) {
       return List.of();
     }
     try (var files = Files.list(marks)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
-      throw new StorageFailure.Refused("cannot read %s: %s".formatted(marks, e.getMessage()));
+      throw new StorageSystemException.Refused("cannot read %s: %s".formatted(marks, e.getMessage()));
     }
   }
 }

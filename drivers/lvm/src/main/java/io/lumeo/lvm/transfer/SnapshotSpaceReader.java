@@ -6,7 +6,7 @@ import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.report.VolumeRow;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,8 +35,8 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
 
   /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
-  /// @throws StorageFailure.Refused if the pool has too little free metadata space
-  public List<SnapshotSpace> read(HostState state, String poolUuid) throws StorageFailure {
+  /// @throws StorageSystemException.Refused if the pool has too little free metadata space
+  public List<SnapshotSpace> read(HostState state, String poolUuid) throws StorageSystemException {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
         if (pool.uuid().equals(poolUuid) && pool.isThinPool() && pool.active()) {
@@ -53,7 +53,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
     return List.of();
   }
 
-  private List<SnapshotSpace> read(String metadata, List<VolumeRow> thin) throws StorageFailure {
+  private List<SnapshotSpace> read(String metadata, List<VolumeRow> thin) throws StorageSystemException {
     var unique = unique(metadata);
     var newer = newer(thin);
     var spaces = new ArrayList<SnapshotSpace>();
@@ -78,9 +78,9 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   /// Returns the bytes that deleting each volume alone would free, by uuid. Each thin pool is read
   /// once; volumes of inactive pools are omitted.
   ///
-  /// @throws StorageFailure if the metadata cannot be read or the operation is cancelled
+  /// @throws StorageSystemException if the metadata cannot be read or the operation is cancelled
   public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var group : state.report().groups()) {
       var wanted = group.volumes().stream().filter(row -> uuids.contains(row.uuid())).toList();
@@ -94,7 +94,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
         if (thin != null && pool.active()) {
           progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
           if (progress.isCancelled()) {
-            throw new StorageFailure.Cancelled("counting was stopped before " + pool.fullName());
+            throw new StorageSystemException.Cancelled("counting was stopped before " + pool.fullName());
           }
           bytes.putAll(
               metadataSnapshots.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
@@ -105,7 +105,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   }
 
   private Map<String, Long> exclusiveBytes(String metadata, List<VolumeRow> thin)
-      throws StorageFailure {
+      throws StorageSystemException {
     var unique = unique(metadata);
     var bytes = new HashMap<String, Long>();
     for (var volume : thin) {
@@ -144,7 +144,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   }
 
   /// Bytes that are mapped by one device alone, by thin id.
-  private Map<Long, Long> unique(String metadata) throws StorageFailure {
+  private Map<Long, Long> unique(String metadata) throws StorageSystemException {
     var listed =
         host.expectSuccess(
             HostCommand.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
@@ -159,11 +159,11 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
     return unique;
   }
 
-  private long number(String word, String line) throws StorageFailure {
+  private long number(String word, String line) throws StorageSystemException {
     try {
       return Long.parseLong(word);
     } catch (NumberFormatException e) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "unexpected thin_ls output on %s: '%s'".formatted(host.host(), line), e);
     }
   }
@@ -171,7 +171,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   /// Returns the bytes that the first device maps and does not share with the second; empty if the
   /// comparison fails or times out.
   private Optional<Long> onlyInFirst(String metadata, long first, long second)
-      throws StorageFailure {
+      throws StorageSystemException {
     var command =
         ThinDelta.command(metadata, first, second)
             .withTimeout(DELTA_DEADLINE)
@@ -181,7 +181,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
       return result.succeeded() && !result.truncated()
           ? Optional.of(ThinDeltaParser.of(result.stdout()).bytes())
           : Optional.empty();
-    } catch (StorageFailure.TimedOut tooLong) {
+    } catch (StorageSystemException.TimedOut tooLong) {
       // The exclusive bytes remain as a lower bound.
       return Optional.empty();
     }

@@ -7,10 +7,10 @@ import io.lumeo.lvm.plan.Guards;
 import io.lumeo.lvm.plan.PlanContext;
 import io.lumeo.lvm.plan.Step;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -24,16 +24,16 @@ public record ThinDelta(
   ///
   /// @param snapshot the snapshot's uuid
   /// @param base the other uuid, or null to compare with an empty volume
-  /// @throws StorageFailure if they are not thin volumes of one pool, or its metadata cannot be
+  /// @throws StorageSystemException if they are not thin volumes of one pool, or its metadata cannot be
   ///     read
-  public Delta between(PlanContext context, String snapshot, @Nullable String base)
-      throws StorageFailure {
+  public SnapshotDelta between(PlanContext context, String snapshot, @Nullable String base)
+      throws StorageSystemException {
     var first = context.volume(snapshot);
     Guards.canBeCopied(context, first);
     var second = base == null ? first : context.volume(base);
     Guards.canBeCopied(context, second);
     if (!first.poolUuid().equals(second.poolUuid())) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot compare %s and %s: they are in different pools"
               .formatted(first.fullName(), second.fullName()));
     }
@@ -43,7 +43,7 @@ public record ThinDelta(
       compareInPlace(context, pool, id(first), id(second), parser);
     } else if (base == null && MetadataSnapshots.isTooFull(pool)) {
       // The holes cannot be listed safely, so a first copy reads everything.
-      return new Delta(List.of(new Extent(0, first.sizeBytes())), List.of());
+      return new SnapshotDelta(List.of(new VolumeRange(0, first.sizeBytes())), List.of());
     } else {
       metadataSnapshots.during(
           context.host(),
@@ -53,21 +53,21 @@ public record ThinDelta(
                   command(metadata, id(first), id(second)).withTimeout(Step.SHORT).withSink(parser)));
     }
     var delta = parser.delta();
-    return new Delta(
-        Extent.tidy(delta.written(), first.sizeBytes()),
-        Extent.tidy(delta.emptied(), first.sizeBytes()));
+    return new SnapshotDelta(
+        VolumeRange.normalize(delta.written(), first.sizeBytes()),
+        VolumeRange.normalize(delta.emptied(), first.sizeBytes()));
   }
 
   /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
   /// cannot reserve a metadata snapshot.
   ///
-  /// @throws StorageFailure if the volume cannot be replicated or `thin_dump` fails
-  public List<Extent> inherited(PlanContext context, String snapshot) throws StorageFailure {
+  /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
+  public List<VolumeRange> inherited(PlanContext context, String snapshot) throws StorageSystemException {
     var volume = context.volume(snapshot);
     Guards.canBeCopied(context, volume);
     var pool = context.volume(volume.poolUuid());
     // A device that has replaced the original in a rollback inherited its modifications too.
-    boolean isReplacement = volume.tags().contains(OwnTags.identity(snapshot));
+    boolean isReplacement = volume.tags().contains(VolumeTags.identity(snapshot));
     if (isReplacement || context.host().isReadOnly(pool) || MetadataSnapshots.isTooFull(pool)) {
       return List.of();
     }
@@ -85,7 +85,7 @@ public record ThinDelta(
                         metadata)
                     .withTimeout(Step.LONG)
                     .withSink(parser)));
-    return Extent.tidy(parser.inherited(), volume.sizeBytes());
+    return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
   }
 
   /// Returns the thin device id, or -1 if there is none.
@@ -111,7 +111,7 @@ public record ThinDelta(
   /// A read-only pool cannot reserve a metadata snapshot, and needs none while it stays read-only.
   private void compareInPlace(
       PlanContext context, VolumeRow pool, long first, long second, ThinDeltaParser parser)
-      throws StorageFailure {
+      throws StorageSystemException {
     openParts.throughMapping(
         context.id(),
         "/dev/mapper/" + pool.deviceName() + "_tmeta",
@@ -129,7 +129,7 @@ public record ThinDelta(
                     .withSink(parser)));
     var after = new KernelStatus(host).read(context.host().report()).get(pool.uuid());
     if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
-      throw new StorageFailure.Moved(
+      throw new StorageSystemException.StalePlan(
           "%s changed while its metadata was being read; copy again".formatted(pool.fullName()));
     }
   }

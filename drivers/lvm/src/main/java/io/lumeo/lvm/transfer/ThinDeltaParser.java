@@ -1,9 +1,9 @@
 package io.lumeo.lvm.transfer;
 
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -24,8 +24,8 @@ final class ThinDeltaParser extends XmlTagChannel {
 
   private final long commonBytes;
 
-  private final List<Extent> emptied = new ArrayList<>();
-  private List<Extent> written = new ArrayList<>();
+  private final List<VolumeRange> emptied = new ArrayList<>();
+  private List<VolumeRange> written = new ArrayList<>();
   private long joinedGapBytes;
   private long blockBytes;
   private boolean whole;
@@ -38,7 +38,7 @@ final class ThinDeltaParser extends XmlTagChannel {
   }
 
   /// Parses a whole output for two devices of one size.
-  static Delta of(String text) throws StorageFailure {
+  static SnapshotDelta of(String text) throws StorageSystemException {
     var parser = new ThinDeltaParser(Long.MAX_VALUE);
     text.chars().forEach(next -> parser.take((char) next));
     return parser.delta();
@@ -55,18 +55,18 @@ final class ThinDeltaParser extends XmlTagChannel {
     } else if (blockBytes > 0 && run.lookingAt()) {
       add(
           run.group(1),
-          new Extent(
+          new VolumeRange(
               Long.parseLong(run.group(2)) * blockBytes,
               Long.parseLong(run.group(3)) * blockBytes));
     }
   }
 
-  private void add(String kind, Extent run) {
+  private void add(String kind, VolumeRange run) {
     switch (kind) {
       case "same" -> {
         if (run.end() > commonBytes) {
           long from = Math.max(run.offset(), commonBytes);
-          addWritten(new Extent(from, run.end() - from));
+          addWritten(new VolumeRange(from, run.end() - from));
         }
       }
       case "right_only" -> emptied.add(run);
@@ -74,20 +74,20 @@ final class ThinDeltaParser extends XmlTagChannel {
     }
   }
 
-  private void addWritten(Extent next) {
+  private void addWritten(VolumeRange next) {
     join(written, next);
     while (written.size() > MOST_PARTS) {
       joinedGapBytes = Math.max(blockBytes, 2 * joinedGapBytes);
-      var joined = new ArrayList<Extent>();
+      var joined = new ArrayList<VolumeRange>();
       written.forEach(part -> join(joined, part));
       written = joined;
     }
   }
 
-  private void join(List<Extent> parts, Extent next) {
+  private void join(List<VolumeRange> parts, VolumeRange next) {
     var last = parts.isEmpty() ? null : parts.getLast();
     if (last != null && next.offset() - last.end() <= joinedGapBytes) {
-      parts.set(parts.size() - 1, new Extent(last.offset(), next.end() - last.offset()));
+      parts.set(parts.size() - 1, new VolumeRange(last.offset(), next.end() - last.offset()));
     } else {
       parts.add(next);
     }
@@ -95,13 +95,13 @@ final class ThinDeltaParser extends XmlTagChannel {
 
   /// Returns the changes of the first device.
   ///
-  /// @throws StorageFailure.CommandFailed if the output is unrecognized or incomplete
-  Delta delta() throws StorageFailure {
+  /// @throws StorageSystemException.CommandFailed if the output is unrecognized or incomplete
+  SnapshotDelta delta() throws StorageSystemException {
     if (!whole) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "incomplete thin_delta output; check that thin-provisioning-tools is version 0.9"
               + " or newer");
     }
-    return new Delta(List.copyOf(written), List.copyOf(emptied));
+    return new SnapshotDelta(List.copyOf(written), List.copyOf(emptied));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.transfer;
 
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,7 +15,7 @@ import java.util.List;
 /// Mappings outside the `<device>` element, and ranges beyond [ThinDeltaParser#MOST_PARTS], are
 /// omitted; the caller then verifies more data.
 final class ThinDumpParser extends XmlTagChannel {
-  private final List<Extent> inherited = new ArrayList<>();
+  private final List<VolumeRange> inherited = new ArrayList<>();
   private long blockBytes;
   private long creationTime;
 
@@ -33,7 +33,7 @@ final class ThinDumpParser extends XmlTagChannel {
   }
 
   /// The inherited byte ranges, in ascending order.
-  List<Extent> inherited() {
+  List<VolumeRange> inherited() {
     return inherited;
   }
 
@@ -44,7 +44,7 @@ final class ThinDumpParser extends XmlTagChannel {
       begin = inherited.removeLast().offset();
     }
     if (inherited.size() < ThinDeltaParser.MOST_PARTS) {
-      inherited.add(new Extent(begin, end - begin));
+      inherited.add(new VolumeRange(begin, end - begin));
     }
   }
 

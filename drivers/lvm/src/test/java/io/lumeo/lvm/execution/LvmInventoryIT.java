@@ -10,7 +10,7 @@ import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.inventory.LvmReader;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Transcript;
 import io.lumeo.testing.rig.KernelRig;
@@ -70,7 +70,7 @@ class LvmInventoryIT {
   }
 
   @Test
-  void contentsAreLookedForOnlyWhereTheyAreWanted() throws StorageFailure {
+  void contentsAreLookedForOnlyWhereTheyAreWanted() throws StorageSystemException {
     var reader = new LvmReader(guest.commands(), InstantSource.system());
     var all = reader.read(Set.of());
     assertThat(all.contents()).isEmpty();
@@ -109,7 +109,7 @@ class LvmInventoryIT {
   }
 
   @Test
-  void aGroupThatLacksADeviceIsNotChanged() throws StorageFailure {
+  void aGroupThatLacksADeviceIsNotChanged() throws StorageSystemException {
     // By its exit status alone all would be well.
     assertThat(guest.shell("lvs half").expectSuccess().stderr()).contains("missing PV");
     var system =
@@ -122,17 +122,17 @@ class LvmInventoryIT {
             new Random());
     var across = guest.shell("lvs --noheadings -o lv_uuid half/across").stdout().strip();
     assertThatThrownBy(() -> system.plan(new Change.Rename(across, "other")))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("is missing 1 of its devices");
   }
 
   @Test
-  void aDeviceThatIsNotLvmsIsProbed() throws StorageFailure {
+  void aDeviceThatIsNotLvmsIsProbed() throws StorageSystemException {
     var reader = new LvmReader(guest.commands(), InstantSource.system());
     assertThat(reader.probe("/dev/ubdf").type()).isEqualTo("LVM2_member");
     assertThat(reader.probe("/dev/ubde").type()).isEmpty();
     assertThatThrownBy(() -> reader.probe("/dev/none"))
-        .isInstanceOf(StorageFailure.NotFound.class)
+        .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessageContaining("/dev/none");
   }
 }

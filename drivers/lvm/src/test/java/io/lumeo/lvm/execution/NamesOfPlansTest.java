@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.testing.SeededTest;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ class NamesOfPlansTest {
 
   @Test
   void aBackupsNameTellsAllAboutIt() {
-    var name = new BackupName("vg-1.x", 12, "extend-volume", PlanId.at(NOW, new Random(1)));
+    var name = new BackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
     assertThat(name.fileName()).startsWith("vg-1.x.00000012.extend-volume.").endsWith(".vg");
     assertThat(BackupName.parse(name.fileName())).contains(name);
     assertThat(BackupName.parse("notes.txt")).isEmpty();
@@ -35,7 +35,7 @@ class NamesOfPlansTest {
     var names = new ArrayList<String>();
     for (int i = 0; i < 30; i++) {
       var age = Duration.ofHours(random.nextInt(24 * 60));
-      var id = PlanId.at(NOW.minus(age), random);
+      var id = PlanId.generate(NOW.minus(age), random);
       names.add(new BackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
     }
     names.add("mine.vg");
@@ -48,7 +48,7 @@ class NamesOfPlansTest {
     assertThat(expired.isEmpty() || ours.size() >= kept).isTrue();
     var horizon = NOW.minus(Duration.ofDays(days));
     assertThat(expired)
-        .allMatch(name -> BackupName.parse(name).orElseThrow().plan().moment().isBefore(horizon));
+        .allMatch(name -> BackupName.parse(name).orElseThrow().plan().timestamp().isBefore(horizon));
   }
 
   @Test
@@ -65,51 +65,51 @@ class NamesOfPlansTest {
   void complaintsOfLvmsAreKnownByTheirWords() {
     check(
         "  Insufficient free space: 30 extents needed, but only 9 available",
-        StorageFailure.OutOfSpace.class,
+        StorageSystemException.OutOfSpace.class,
         "84 MiB");
     check(
         "  Cannot create new thin volume, free space in thin pool vg/p reached threshold.",
-        StorageFailure.OutOfSpace.class,
+        StorageSystemException.OutOfSpace.class,
         "extend the thin pool");
-    check("  Volume group \"x\" not found", StorageFailure.NotFound.class, "rescan the host");
+    check("  Volume group \"x\" not found", StorageSystemException.NotFound.class, "rescan the host");
     check(
         "  Snapshot origin volumes can be resized only while inactive: try lvchange -an.",
-        StorageFailure.Refused.class,
+        StorageSystemException.Refused.class,
         "remove its snapshots");
-    check("  Unable to merge invalidated snapshot LV vg/s.", StorageFailure.Refused.class, "lost");
+    check("  Unable to merge invalidated snapshot LV vg/s.", StorageSystemException.Refused.class, "lost");
     check(
-        "  Logical volume vg/a contains a filesystem in use.", StorageFailure.Busy.class, "close");
+        "  Logical volume vg/a contains a filesystem in use.", StorageSystemException.Busy.class, "close");
     check(
         "Do you really want to? [y/n]: [n]\n  Aborted.",
-        StorageFailure.CommandFailed.class,
+        StorageSystemException.CommandFailed.class,
         "prompt was declined");
     check(
         "  Logical Volume \"a\" already exists in volume group \"vg\"",
-        StorageFailure.CommandFailed.class,
+        StorageSystemException.CommandFailed.class,
         "already exists");
     check(
         "  New size given (5 extents) not larger than existing size (9 extents)",
-        StorageFailure.CommandFailed.class,
+        StorageSystemException.CommandFailed.class,
         "not larger");
     check(
         "  device-mapper: suspend ioctl on  (254:5) failed: Device or resource busy\n  Aborting. Manual intervention required.",
-        StorageFailure.Busy.class,
+        StorageSystemException.Busy.class,
         "is already frozen");
     check(
         "No key available with this passphrase.",
-        StorageFailure.CommandFailed.class,
+        StorageSystemException.CommandFailed.class,
         RemedyAction.UNLOCK_VOLUME.of("GROUP/NAME", "FILE").command());
-    check("  Oops.", StorageFailure.CommandFailed.class, "Oops");
+    check("  Oops.", StorageSystemException.CommandFailed.class, "Oops");
     for (var said :
         List.of(
             "Insufficient free space: 30 extents needed, but only 9 available",
             "Volume group \"vg\" has insufficient free space (9 extents): 30 required.")) {
       var space = LvmError.failure(said, "x", "y", 4 << 20);
-      assertThat(((StorageFailure.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
+      assertThat(((StorageSystemException.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
     }
   }
 
-  private static void check(String said, Class<? extends StorageFailure> type, String words) {
+  private static void check(String said, Class<? extends StorageSystemException> type, String words) {
     var failure = LvmError.failure(said, "extend vg/a", said.strip(), 4 << 20);
     assertThat(failure).isInstanceOf(type);
     assertThat(failure.getMessage()).contains("extend vg/a").doesNotContain("\n");

@@ -13,12 +13,12 @@ import io.lumeo.lvm.report.StatusParser;
 import io.lumeo.lvm.report.TargetStatus;
 import io.lumeo.lvm.report.VolumeAttributes;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.health.Health.State;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.HealthStatus.State;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -170,8 +170,8 @@ class DiagnosisTest {
     assertThat(inventory.volumes().getFirst())
         .returns(Volume.Kind.THIN_SNAPSHOT, Volume::kind)
         .returns("abc", Volume::origin)
-        .returns(true, volume -> volume.can(Capability.ROLL_BACK))
-        .returns(true, volume -> volume.can(Capability.TRASH));
+        .returns(true, volume -> volume.supports(StorageCapability.ROLL_BACK))
+        .returns(true, volume -> volume.supports(StorageCapability.TRASH));
   }
 
   @Test
@@ -218,7 +218,7 @@ class DiagnosisTest {
             "/etc/lvm/profile",
             "");
     var shown = inventory(settings, Map.of(), pool).pool("p").orElseThrow();
-    assertThat(shown.selfExtension()).isEqualTo(new Pool.SelfExtension(70, 25, true, null));
+    assertThat(shown.autoExtend()).isEqualTo(new Pool.AutoExtendRule(70, 25, true, null));
   }
 
   @Test
@@ -246,7 +246,7 @@ class DiagnosisTest {
                 && line.contains("thin"));
   }
 
-  private static void assertSays(Health health, State state, String reason) {
+  private static void assertSays(HealthStatus health, State state, String reason) {
     assertThat(health.state()).isEqualTo(state);
     assertThat(health.message()).contains(reason).doesNotContain("\n").doesNotEndWith(".");
   }

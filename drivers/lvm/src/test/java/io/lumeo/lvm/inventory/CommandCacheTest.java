@@ -6,7 +6,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -38,12 +38,12 @@ class CommandCacheTest {
               }),
           () -> now);
 
-  private String ask() throws StorageFailure {
+  private String ask() throws StorageSystemException {
     return answers.run(QUESTION).stdout();
   }
 
   @Test
-  void anAnswerIsBelievedForFiveMinutes() throws StorageFailure {
+  void anAnswerIsBelievedForFiveMinutes() throws StorageSystemException {
     assertThat(ask()).isEqualTo("answer 1");
     now = now.plusSeconds(299);
     assertThat(ask()).isEqualTo("answer 1");
@@ -54,7 +54,7 @@ class CommandCacheTest {
   }
 
   @Test
-  void whatWasAskedBeforeItWasForgottenIsNotBelieved() throws StorageFailure {
+  void whatWasAskedBeforeItWasForgottenIsNotBelieved() throws StorageSystemException {
     meanwhile = answers::forget;
     assertThat(ask()).isEqualTo("answer 1");
     meanwhile = () -> {};
@@ -62,7 +62,7 @@ class CommandCacheTest {
   }
 
   @Test
-  void aFailureIsNoAnswerForTheNext() throws StorageFailure {
+  void aFailureIsNoAnswerForTheNext() throws StorageSystemException {
     exit = 5;
     assertThat(ask()).isEqualTo("answer 1");
     exit = 0;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.Row;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ class LayeredMountsTest {
     assertThat(frozen()).isEmpty();
   }
 
-  private List<String> frozen() throws StorageFailure {
+  private List<String> frozen() throws StorageSystemException {
     var host =
         ScriptedCommands.answering(
             command -> ScriptedCommands.success(output(command.arguments()).replace('\'', '"')));

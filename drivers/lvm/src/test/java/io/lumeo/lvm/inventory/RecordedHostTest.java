@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.report.VolumeAttributes;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.Transcript;
@@ -27,7 +27,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void itIsWhatItWas(String recording) throws StorageFailure {
+  void itIsWhatItWas(String recording) throws StorageSystemException {
     var host = Transcript.ofLvmHost(recording).replay();
     var state = read(Transcript.ofLvmHost(recording));
     ExampleHost.check(state);
@@ -37,14 +37,14 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageFailure {
+  void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageSystemException {
     assertThat(VolumeAttributes.mismatches(read(Transcript.ofLvmHost(recording)).report()))
         .isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void aMessageBeforeTheReportIsAWarning(String recording) throws StorageFailure {
+  void aMessageBeforeTheReportIsAWarning(String recording) throws StorageSystemException {
     var transcript = Transcript.ofLvmHost(recording);
     var state =
         read(
@@ -56,7 +56,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void theKernelsSilenceIsAWarningToo(String recording) throws StorageFailure {
+  void theKernelsSilenceIsAWarningToo(String recording) throws StorageSystemException {
     var state =
         read(
             Transcript.ofLvmHost(recording)
@@ -75,7 +75,7 @@ class RecordedHostTest {
     var host =
         Transcript.ofLvmHost(recording).with("lvm version", old -> says("hello", old)).replay();
     assertThatThrownBy(() -> new LvmReader(host, InstantSource.fixed(NOW)).version())
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("version");
   }
 
@@ -92,7 +92,7 @@ class RecordedHostTest {
         ScriptedCommands.answering(
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
     assertThatThrownBy(() -> new LvmReader(host, InstantSource.fixed(NOW)).report())
-        .isInstanceOf(StorageFailure.Denied.class)
+        .isInstanceOf(StorageSystemException.Denied.class)
         .hasMessageContaining("requires root privileges");
   }
 
@@ -120,7 +120,7 @@ class RecordedHostTest {
             ScriptedCommands.answering(_ -> ScriptedCommands.success("{\"report\": oops")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(reader::report)
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("scripted");
     var failing =
         new LvmReader(
@@ -144,7 +144,7 @@ class RecordedHostTest {
         var state = new LvmReader(host, InstantSource.fixed(NOW)).read();
         InventoryMapping.of("host", state);
         new LvmReader(host, InstantSource.system()).usage(state);
-      } catch (StorageFailure expected) {
+      } catch (StorageSystemException expected) {
         assertThat(host.happened()).as(expected.getMessage()).isNotEmpty();
       } finally {
         assertThat(Thread.interrupted())
@@ -157,7 +157,7 @@ class RecordedHostTest {
     return new CommandResult(old.exitCode(), stdout, old.stderr(), old.duration(), false);
   }
 
-  private static HostState read(Transcript transcript) throws StorageFailure {
+  private static HostState read(Transcript transcript) throws StorageSystemException {
     return new LvmReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
   }
 }

@@ -20,7 +20,7 @@ import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.Row;
 import io.lumeo.lvm.report.SegmentRow;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,13 +80,13 @@ class ToolOutputTest {
   }
 
   @Test
-  void noMountAtAllIsNoFailureAndNoJsonIs() throws StorageFailure {
+  void noMountAtAllIsNoFailureAndNoJsonIs() throws StorageSystemException {
     assertThat(MountTable.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
     assertThatThrownBy(() -> MountTable.read(host(_ -> success("mounted?"))))
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("findmnt");
     assertThatThrownBy(() -> MountTable.read(host(_ -> failure(2, "bad"))))
-        .isInstanceOf(StorageFailure.CommandFailed.class);
+        .isInstanceOf(StorageSystemException.CommandFailed.class);
   }
 
   @Test
@@ -118,7 +118,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void blkidIsAskedAgainAfterADeviceOnWhichItStopped() throws StorageFailure {
+  void blkidIsAskedAgainAfterADeviceOnWhichItStopped() throws StorageSystemException {
     var types = Map.of("/dev/a", "ext4", "/dev/c", "xfs", "/dev/e", "swap");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/bad", "/dev/e");
     var warnings = new ArrayList<String>();
@@ -132,7 +132,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void aZfsPoolIsLookedForWhereThereIsNothingElse() throws StorageFailure {
+  void aZfsPoolIsLookedForWhereThereIsNothingElse() throws StorageSystemException {
     var types = Map.of("/dev/a", "ext4", "/dev/b", "zfs_member", "/dev/c", "xfs");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty", "/dev/bad");
     var asked = new ArrayList<HostCommand>();
@@ -196,7 +196,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void fileSystemsSayHowFarTheyReach() throws StorageFailure {
+  void fileSystemsSayHowFarTheyReach() throws StorageSystemException {
     assertThat(
             span(
                 host(_ -> success("Block count:              5120\nBlock size:   4096\n")),
@@ -220,13 +220,13 @@ class ToolOutputTest {
   }
 
   private static Optional<Long> span(HostCommands host, String type, String place)
-      throws StorageFailure {
+      throws StorageSystemException {
     var question = new Query(type, place, place.startsWith("/mnt"));
     return Optional.ofNullable(FileSystemSpan.ask(host, List.of(question)).get(question));
   }
 
   @Test
-  void manyFileSystemsAreAskedByFewCommands() throws StorageFailure {
+  void manyFileSystemsAreAskedByFewCommands() throws StorageSystemException {
     var a = new Query("ext4", "/dev/a", false);
     var b = new Query("ext3", "/dev/b", false);
     var mounted = new Query("xfs", "/mnt/c", true);
@@ -248,7 +248,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void whatIsNotAnsweredTogetherIsAskedAlone() throws StorageFailure {
+  void whatIsNotAnsweredTogetherIsAskedAlone() throws StorageSystemException {
     var a = new Query("ext4", "/dev/a", false);
     var b = new Query("ext4", "/dev/b", false);
     var halfAnAnswer =
@@ -270,7 +270,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void aLabelThatLooksLikeAnotherDeviceIsNotBelieved() throws StorageFailure {
+  void aLabelThatLooksLikeAnotherDeviceIsNotBelieved() throws StorageSystemException {
     var a = new Query("ext4", "/dev/a", false);
     var b = new Query("ext4", "/dev/b", false);
     var forged = "/dev/a\nFilesystem volume name:   x\n" + dump("/dev/b", 1) + dump("", 10);
@@ -290,7 +290,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageFailure {
+  void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var time = new AtomicReference<>(Instant.EPOCH);
     var answers = new CommandCache(host(command -> settings(command, asked)), time::get);
@@ -320,7 +320,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void whoWatchesAPoolRunsAndNobodyAsks() throws StorageFailure {
+  void whoWatchesAPoolRunsAndNobodyAsks() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var watched = new SegmentRow(new Row(Map.of("seg_monitor", "monitored")));
@@ -334,7 +334,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void whereThereIsNoThinPoolNobodyAsksHowTheyAreExtended() throws StorageFailure {
+  void whereThereIsNoThinPoolNobodyAsksHowTheyAreExtended() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var settings =
@@ -396,23 +396,23 @@ class ToolOutputTest {
   @Test
   void failuresOfCommandsAreThoseOfStorage() {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessage("lvs on scripted exited with status 5: last");
     assertThatThrownBy(() -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageFailure.TimedOut.class);
+        .isInstanceOf(StorageSystemException.TimedOut.class);
     assertThatThrownBy(() -> throwing(new HostCommandException.Stuck("stuck")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageFailure.TimedOut.class)
+        .isInstanceOf(StorageSystemException.TimedOut.class)
         .hasMessage("stuck");
     assertThatThrownBy(
             () -> throwing(new HostCommandException.Unreachable("away")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageFailure.Unreachable.class);
+        .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThatThrownBy(() ->
             host(
                     _ -> {
                       throw new InterruptedException();
                     })
                 .run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageFailure.Cancelled.class);
+        .isInstanceOf(StorageSystemException.Cancelled.class);
     assertThat(Thread.interrupted()).as("the interruption is kept").isTrue();
   }
 

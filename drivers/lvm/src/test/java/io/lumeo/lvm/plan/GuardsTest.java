@@ -12,17 +12,17 @@ import io.lumeo.lvm.inventory.LvmSettings;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.ReportParser;
 import io.lumeo.lvm.report.UnreadableReport;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import java.nio.file.Path;
@@ -56,14 +56,14 @@ class GuardsTest {
   private record Guard(
       String name,
       Function<SimulatedHost, Change> asksFor,
-      Class<? extends StorageFailure> failure,
+      Class<? extends StorageSystemException> failure,
       String sentence) {}
 
   private final List<Guard> guards = new ArrayList<>();
 
   private void guard(
       String name,
-      Class<? extends StorageFailure> failure,
+      Class<? extends StorageSystemException> failure,
       String sentence,
       Function<SimulatedHost, Change> asksFor) {
     guards.add(new Guard(name, asksFor, failure, sentence));
@@ -136,7 +136,7 @@ class GuardsTest {
         "unmount it and lock it: lock-volume vg/a",
         h ->
             new Change.Activate(
-                h.thick("a", 10).encrypted("", "").tagged(OwnTags.keyFile(KEY)).uuid, false));
+                h.thick("a", 10).encrypted("", "").tagged(VolumeTags.keyFile(KEY)).uuid, false));
     guard(
         "whatIsMountedIsNotLocked",
         Busy.class,
@@ -160,7 +160,7 @@ class GuardsTest {
     assertThat(host.shape()).isEqualTo(before);
   }
 
-  private static Plan plan(SimulatedHost host, Change change) throws StorageFailure {
+  private static Plan plan(SimulatedHost host, Change change) throws StorageSystemException {
     return new LvmSystem(
             "host",
             host,
@@ -296,7 +296,7 @@ class GuardsTest {
     }
     for (var own :
         List.of(
-            OwnTags.MANAGED, "lumeo.run=x", "lumeo.trash=x", "lumeo.origin=x", OwnTags.VERIFY)) {
+            VolumeTags.MANAGED, "lumeo.run=x", "lumeo.trash=x", "lumeo.origin=x", VolumeTags.VERIFY)) {
       guard(
           "noOneClaims " + own,
           Refused.class,
@@ -424,7 +424,7 @@ class GuardsTest {
         h -> {
           h.pool("p", 100);
           var a = h.thin("a", "p", 10).with("ext4", "/a");
-          var s = h.thin("s", "p", 10).tagged(OwnTags.origin(a.uuid));
+          var s = h.thin("s", "p", 10).tagged(VolumeTags.origin(a.uuid));
           return new Change.RollBack(a.uuid, s.uuid, false, null);
         });
     guard(
@@ -441,7 +441,7 @@ class GuardsTest {
         "home is in the trash",
         h -> {
           h.pool("p", 100);
-          var a = h.thin("a", "p", 10).tagged(OwnTags.MANAGED, OwnTags.trash("home"));
+          var a = h.thin("a", "p", 10).tagged(VolumeTags.MANAGED, VolumeTags.trash("home"));
           var s = h.thin("s", "p", 10).of("a");
           return new Change.RollBack(a.uuid, s.uuid, false, null);
         });
@@ -523,8 +523,8 @@ class GuardsTest {
         "monitoring is disabled",
         h -> {
           h.monitoring = false;
-          return new Change.SetSelfExtension(
-              h.pool("p", 100).uuid, new SelfExtension(70, 20, true, null));
+          return new Change.SetAutoExtend(
+              h.pool("p", 100).uuid, new AutoExtendRule(70, 20, true, null));
         });
     guard(
         "aPoolWhoseTransactionIdIsNotLvmsIsNotChanged",
@@ -620,8 +620,8 @@ class GuardsTest {
         Refused.class,
         "not 40 %",
         h ->
-            new Change.SetSelfExtension(
-                h.pool("p", 100).uuid, new SelfExtension(40, 20, true, null)));
+            new Change.SetAutoExtend(
+                h.pool("p", 100).uuid, new AutoExtendRule(40, 20, true, null)));
     guard(
         "aPoolIsNotDeactivatedAsAVolume",
         Refused.class,
@@ -668,7 +668,7 @@ class GuardsTest {
         h -> {
           h.missingTools.add("cryptsetup");
           return extend(
-              h.thick("a", 10).encrypted("xfs", "/a").tagged(OwnTags.keyFile(KEY)), 80 * MIB);
+              h.thick("a", 10).encrypted("xfs", "/a").tagged(VolumeTags.keyFile(KEY)), 80 * MIB);
         });
     guard(
         "whatHoldsNothingThatIsKnownIsNotGrown",
@@ -787,7 +787,7 @@ class GuardsTest {
         "is held by anna",
         h ->
             new Change.Trash(
-                h.thick("a", 10).tagged(OwnTags.MANAGED, "lumeo.hold=anna").uuid,
+                h.thick("a", 10).tagged(VolumeTags.MANAGED, "lumeo.hold=anna").uuid,
                 Duration.ofDays(1)));
     guard(
         "whatSomebodyHoldsIsNotUsedUp",
@@ -804,13 +804,13 @@ class GuardsTest {
         "is held by anna",
         h ->
             new Change.Purge(
-                trashed(h, OwnTags.MANAGED, OwnTags.trashUntil(NOW), "lumeo.hold=anna").uuid));
+                trashed(h, VolumeTags.MANAGED, VolumeTags.trashUntil(NOW), "lumeo.hold=anna").uuid));
     guard(
         "whatIsInUseIsNotRemoved",
         Busy.class,
         "is in use",
         h -> {
-          var a = h.thick("a", 10).tagged(OwnTags.MANAGED);
+          var a = h.thick("a", 10).tagged(VolumeTags.MANAGED);
           a.open = true;
           return new Change.Trash(a.uuid, Duration.ofDays(1));
         });
@@ -819,7 +819,7 @@ class GuardsTest {
         Refused.class,
         "would be removed with it",
         h -> {
-          var a = h.thick("a", 10).tagged(OwnTags.MANAGED);
+          var a = h.thick("a", 10).tagged(VolumeTags.MANAGED);
           h.classic("s", "a", 3);
           return new Change.Trash(a.uuid, Duration.ofDays(1));
         });
@@ -827,30 +827,30 @@ class GuardsTest {
         "aPoolIsNotRemoved",
         Refused.class,
         "is a thin pool",
-        h -> new Change.Trash(h.pool("p", 10).tagged(OwnTags.MANAGED).uuid, Duration.ofDays(1)));
+        h -> new Change.Trash(h.pool("p", 10).tagged(VolumeTags.MANAGED).uuid, Duration.ofDays(1)));
     guard(
         "nothingIsPurgedThatIsNotInTheTrash",
         Refused.class,
         "is not in the trash",
-        h -> new Change.Purge(h.thick("a", 10).tagged(OwnTags.MANAGED).uuid));
+        h -> new Change.Purge(h.thick("a", 10).tagged(VolumeTags.MANAGED).uuid));
     guard(
         "nothingIsPurgedBeforeItsTime",
         Refused.class,
         "stays in the trash until 2026-03-01T12:00:01Z",
         h ->
             new Change.Purge(
-                trashed(h, OwnTags.MANAGED, OwnTags.trashUntil(NOW.plusSeconds(1))).uuid));
+                trashed(h, VolumeTags.MANAGED, VolumeTags.trashUntil(NOW.plusSeconds(1))).uuid));
     guard(
         "nothingIsPurgedWhoseTimeNobodyKnows",
         Refused.class,
         "the trash expiry of",
-        h -> new Change.Purge(trashed(h, OwnTags.MANAGED, "lumeo.trash-until=soon").uuid));
+        h -> new Change.Purge(trashed(h, VolumeTags.MANAGED, "lumeo.trash-until=soon").uuid));
     guard(
         "nothingIsPurgedThatSomebodyTookOutByHand",
         Refused.class,
         "so it may still be needed",
         h -> {
-          var volume = trashed(h, OwnTags.MANAGED, OwnTags.trashUntil(NOW));
+          var volume = trashed(h, VolumeTags.MANAGED, VolumeTags.trashUntil(NOW));
           volume.name = "x"; // lvrename leaves the tags
           return new Change.Purge(volume.uuid);
         });
@@ -863,12 +863,12 @@ class GuardsTest {
         "whatWasRestoredIsNotDeletedFromTheTrash",
         Refused.class,
         "no longer in the trash",
-        h -> new Change.Delete(h.thick("a", 10).tagged(OwnTags.MANAGED).uuid, true));
+        h -> new Change.Delete(h.thick("a", 10).tagged(VolumeTags.MANAGED).uuid, true));
     guard(
         "whatIsHeldIsNotDeleted",
         Refused.class,
         "is held by anna",
-        h -> new Change.Delete(h.thick("a", 10).tagged(OwnTags.MANAGED, "lumeo.hold=anna").uuid));
+        h -> new Change.Delete(h.thick("a", 10).tagged(VolumeTags.MANAGED, "lumeo.hold=anna").uuid));
     guard(
         "nothingIsShrunk",
         Unsupported.class,
@@ -883,7 +883,7 @@ class GuardsTest {
         "nothingOfOthersIsPurged",
         Refused.class,
         "was not created by Lumeo",
-        h -> new Change.Purge(trashed(h, OwnTags.trashUntil(NOW)).uuid));
+        h -> new Change.Purge(trashed(h, VolumeTags.trashUntil(NOW)).uuid));
     guard(
         "whatIsNotInTheTrashIsNotRestored",
         Refused.class,
@@ -895,7 +895,7 @@ class GuardsTest {
         "volume 'vg/x' already exists",
         h -> {
           h.thick("x", 1);
-          return new Change.RestoreFromTrash(trashed(h, OwnTags.MANAGED).uuid);
+          return new Change.RestoreFromTrash(trashed(h, VolumeTags.MANAGED).uuid);
         });
     guard(
         "aClassicSnapshotIsNotDeactivated",
@@ -1025,7 +1025,7 @@ class GuardsTest {
     var copies = beside(host, report -> report.replace(":\"vg\"", ":\"copy\""));
     var planner = new Planner("host", DriverRules.defaults());
     assertThatThrownBy(() ->
-            planner.plan(copies, PlanInputs.NONE, rename(a, "b"), PlanId.at(NOW, new Random(1))))
+            planner.plan(copies, PlanInputs.NONE, rename(a, "b"), PlanId.generate(NOW, new Random(1))))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("vg and copy are clones of one volume group");
   }
@@ -1066,7 +1066,7 @@ class GuardsTest {
   }
 
   private static Change extend(Lv lv, long bytes) {
-    return new Change.ExtendVolume(lv.uuid, bytes, WithFileSystem.GROW);
+    return new Change.ExtendVolume(lv.uuid, bytes, FileSystemResize.GROW);
   }
 
   private static Change pool(
@@ -1080,7 +1080,7 @@ class GuardsTest {
   }
 
   private static Lv trashed(SimulatedHost host, String... tags) {
-    var lv = host.thick("lumeo-trash-x", 10).tagged(tags).tagged(OwnTags.trash("x"));
+    var lv = host.thick("lumeo-trash-x", 10).tagged(tags).tagged(VolumeTags.trash("x"));
     lv.active = false;
     return lv;
   }

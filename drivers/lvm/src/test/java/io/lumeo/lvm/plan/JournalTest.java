@@ -2,12 +2,12 @@ package io.lumeo.lvm.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanEntry;
+import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.testing.RecordSamples;
@@ -40,21 +40,21 @@ class JournalTest {
   }
 
   @Test
-  void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure {
+  void whatIsWrittenIsReadAgainAsItWas() throws StorageSystemException {
     var journal = new PlanJournal<>(directory, Step.class);
-    var written = new ArrayList<PlanEntry<Step>>();
+    var written = new ArrayList<PlanJournalEntry<Step>>();
     for (int i = 0; i < 3; i++) {
-      var entry = entry(i).with(0, PlanEntry.State.DONE).with(1, PlanEntry.State.BEGUN);
+      var entry = entry(i).withState(0, PlanJournalEntry.StepState.DONE).withState(1, PlanJournalEntry.StepState.BEGUN);
       journal.write(entry);
       written.add(entry);
     }
     for (var entry : written) {
-      assertThat(new PlanJournal<>(directory, Step.class).toResume(entry.id())).contains(entry);
+      assertThat(new PlanJournal<>(directory, Step.class).loadForResume(entry.id())).contains(entry);
     }
-    assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
+    assertThat(written.getFirst().toUnfinishedPlan().stepsDone()).isEqualTo(1);
   }
 
-  private static PlanEntry<Step> entry(int number) {
+  private static PlanJournalEntry<Step> entry(int number) {
     var steps = new ArrayList<Step>();
     for (var condition : CONDITIONS) {
       steps.add(
@@ -68,7 +68,7 @@ class JournalTest {
     steps.add(Step.harmless("look", List.of("true")));
     var plan =
         new Plan(
-            PlanId.at(NOW.plusSeconds(number), new Random(number)).text(),
+            PlanId.generate(NOW.plusSeconds(number), new Random(number)).text(),
             "host",
             CHANGE,
             "g",
@@ -77,6 +77,6 @@ class JournalTest {
             steps.stream().map(Step::shown).toList(),
             List.of("e"),
             List.of("n"));
-    return PlanEntry.begin(new Draft<>(plan, TAGS, steps), NOW);
+    return PlanJournalEntry.begin(new ExecutablePlan<>(plan, TAGS, steps), NOW);
   }
 }

@@ -14,16 +14,16 @@ import io.lumeo.lvm.execution.BackupName;
 import io.lumeo.lvm.report.Row;
 import io.lumeo.lvm.report.SegmentRow;
 import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.storage.Layout;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.ChangeLocks;
-import io.lumeo.storage.plan.Outcome;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import java.nio.file.Path;
@@ -75,26 +75,26 @@ class PlansTest {
                 ? a.get(1) + " " + String.join(" ", a.subList(4, a.size()))
                 : String.join(" ", a))
         .map(line -> line.replace(plan.id(), "ID"))
-        .map(line -> line.replace(new PlanId(plan.id()).brief(), "BRIEF"))
+        .map(line -> line.replace(new PlanId(plan.id()).shortId(), "BRIEF"))
         .toList();
   }
 
-  private Outcome apply(Change change) throws StorageFailure {
+  private PlanOutcome apply(Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   @Test
   void snapshotsAndClonesInheritTheSectorSize() throws Exception {
     host.pool("pool", 200);
-    var home = host.thin("home", "pool", 100).tagged(OwnTags.sectorSize(4096));
+    var home = host.thin("home", "pool", 100).tagged(VolumeTags.sectorSize(4096));
     apply(new Change.CreateSnapshot(home.uuid, "night", null, false, true, NONE));
     apply(new Change.CreateClone(host.named("night").uuid, "copy", true, NONE));
-    assertThat(OwnTags.sectorSizeIn(host.named("copy").tags)).contains(4096);
+    assertThat(VolumeTags.sectorSizeIn(host.named("copy").tags)).contains(4096);
   }
 
   /// Most cost a host as much as the report of all that it has.
   @Test
-  void aChangeRunsNoCommandThatItDoesNotNeed() throws StorageFailure {
+  void aChangeRunsNoCommandThatItDoesNotNeed() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     apply(new Change.CreateSnapshot(home.uuid, "night", null, false, true, NONE));
@@ -116,25 +116,25 @@ class PlansTest {
 
   /// LVM alone knows where the images of a RAID end.
   @Test
-  void aRaidThatIsToLieInOnePieceGrows() throws StorageFailure {
+  void aRaidThatIsToLieInOnePieceGrows() throws StorageSystemException {
     var data = host.thick("data", 10);
     data.kind = "raid1";
     data.contiguous = true;
     var plan =
-        system.plan(new Change.ExtendVolume(data.uuid, 80L << 20, Change.WithFileSystem.LEAVE));
+        system.plan(new Change.ExtendVolume(data.uuid, 80L << 20, Change.FileSystemResize.LEAVE));
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/data");
   }
 
   /// Takes a snapshot as the CLI and the agent do: scan, plan from the scan, apply.
-  private List<String> programsOf(Change change) throws StorageFailure {
+  private List<String> programsOf(Change change) throws StorageSystemException {
     host.programs.clear();
-    system.outline();
-    system.apply(system.planFromLastLook(change), ProgressMonitor.none());
+    system.basicInventory();
+    system.apply(system.planFromCachedState(change), ProgressMonitor.none());
     return host.programs;
   }
 
   @Test
-  void aSnapshotTakesFiveCommandsWhereThereAreNoPools() throws StorageFailure {
+  void aSnapshotTakesFiveCommandsWhereThereAreNoPools() throws StorageSystemException {
     var data = host.thick("data", 50);
     programsOf(snapshot(data, "first"));
     assertThat(programsOf(snapshot(data, "second")))
@@ -153,55 +153,55 @@ class PlansTest {
 
   /// The next plan reuses the final state of the previous one.
   @Test
-  void theNextSnapshotIsPlannedWithoutACommand() throws StorageFailure {
+  void theNextSnapshotIsPlannedWithoutACommand() throws StorageSystemException {
     var data = host.thick("data", 50);
     programsOf(snapshot(data, "first"));
     host.programs.clear();
-    var plan = system.planFromLastLook(snapshot(data, "second"));
+    var plan = system.planFromCachedState(snapshot(data, "second"));
     assertThat(host.programs).isEmpty();
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   @Test
-  void aPlanByTheLastLookIsRefusedWhenSomebodyElseWasFaster() throws StorageFailure {
+  void aPlanByTheLastLookIsRefusedWhenSomebodyElseWasFaster() throws StorageSystemException {
     var data = host.thick("data", 50);
-    system.outline();
+    system.basicInventory();
     host.sequence++;
-    var plan = system.planFromLastLook(snapshot(data, "night"));
+    var plan = system.planFromCachedState(snapshot(data, "night"));
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Moved.class);
+        .isInstanceOf(StorageSystemException.StalePlan.class);
     assertThat(host.find("night")).isEmpty();
   }
 
   @Test
-  void whoIsRefusedByTheLastLookIsAnsweredByWhatIsSoNow() throws StorageFailure {
+  void whoIsRefusedByTheLastLookIsAnsweredByWhatIsSoNow() throws StorageSystemException {
     var data = host.thick("data", 50);
     var night = host.thick("night", 1);
-    system.outline();
+    system.basicInventory();
     host.lose(night);
-    var plan = system.planFromLastLook(new Change.Rename(data.uuid, "night"));
+    var plan = system.planFromCachedState(new Change.Rename(data.uuid, "night"));
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   /// A user extends a volume with `lvextend`, then has Lumeo grow its file system.
   @Test
-  void thatNothingIsToBeDoneIsNotSaidByTheLastLook() throws StorageFailure {
+  void thatNothingIsToBeDoneIsNotSaidByTheLastLook() throws StorageSystemException {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
-    system.outline();
+    system.basicInventory();
     data.extents = 60;
-    var plan = system.planFromLastLook(new Change.GrowFileSystem(data.uuid));
+    var plan = system.planFromCachedState(new Change.GrowFileSystem(data.uuid));
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(data.contentBytes).isEqualTo(60 * SimulatedHost.EXTENT);
   }
 
   /// A backup needs no rescan; the file system is probed before and after it is grown.
   @Test
-  void anExtensionLooksAtTheFileSystemAndNoMoreAtLvmThanItMust() throws StorageFailure {
+  void anExtensionLooksAtTheFileSystemAndNoMoreAtLvmThanItMust() throws StorageSystemException {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
     programsOf(new Change.Rename(host.thick("other", 1).uuid, "another"));
     assertThat(
             programsOf(
-                new Change.ExtendVolume(data.uuid, 60 * SimulatedHost.EXTENT, WithFileSystem.GROW)))
+                new Change.ExtendVolume(data.uuid, 60 * SimulatedHost.EXTENT, FileSystemResize.GROW)))
         .containsExactly(
             "lvm fullreport",
             "findmnt",
@@ -220,7 +220,7 @@ class PlansTest {
   }
 
   @Test
-  void everyChangeOfMetadataIsPrecededByABackupOfThem() throws StorageFailure {
+  void everyChangeOfMetadataIsPrecededByABackupOfThem() throws StorageSystemException {
     var data = host.thick("data", 50);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     assertThat(plan.steps().get(0).arguments())
@@ -241,7 +241,7 @@ class PlansTest {
   }
 
   @Test
-  void aClassicSnapshotIsSizedInExtentsWithItsTables() throws StorageFailure {
+  void aClassicSnapshotIsSizedInExtentsWithItsTables() throws StorageSystemException {
     var data = host.thick("data", 50).with("ext4", "/srv");
     var change =
         new Change.CreateSnapshot(
@@ -258,7 +258,7 @@ class PlansTest {
   }
 
   @Test
-  void aStoreIsNeverLargerThanItsOriginCanFill() throws StorageFailure {
+  void aStoreIsNeverLargerThanItsOriginCanFill() throws StorageSystemException {
     var data = host.thick("data", 50);
     for (var size :
         List.<StoreSize>of(new StoreSize.OfOrigin(100), new StoreSize.Bytes(9000 * MIB))) {
@@ -277,7 +277,7 @@ class PlansTest {
   }
 
   @Test
-  void aThinSnapshotHasNoSizeAndSaysWhetherItIsSkipped() throws StorageFailure {
+  void aThinSnapshotHasNoSizeAndSaysWhetherItIsSkipped() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var inactive = system.plan(new Change.CreateSnapshot(home.uuid, "s", null, false, true, NONE));
@@ -292,7 +292,7 @@ class PlansTest {
   }
 
   @Test
-  void aVolumeGrowsInTwoStepsAndTheFileSystemByItsPlace() throws StorageFailure {
+  void aVolumeGrowsInTwoStepsAndTheFileSystemByItsPlace() throws StorageSystemException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     var xfs = host.thick("xfs", 10).with("xfs", "/var/log");
     var idle = host.thick("idle", 10).with("ext4", "");
@@ -308,11 +308,11 @@ class PlansTest {
   }
 
   private static Change extend(SimulatedHost.Lv lv, long mib) {
-    return new Change.ExtendVolume(lv.uuid, mib * MIB, WithFileSystem.GROW);
+    return new Change.ExtendVolume(lv.uuid, mib * MIB, FileSystemResize.GROW);
   }
 
   @Test
-  void aVolumeThatIsLargerThanItsFileSystemIsAStateToBeFinished() throws StorageFailure {
+  void aVolumeThatIsLargerThanItsFileSystemIsAStateToBeFinished() throws StorageSystemException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     ext.extents = 30;
     assertThat(commands(system.plan(new Change.GrowFileSystem(ext.uuid))))
@@ -324,18 +324,18 @@ class PlansTest {
   }
 
   @Test
-  void onlyTheVolumeGrowsWhenThatIsAskedFor() throws StorageFailure {
+  void onlyTheVolumeGrowsWhenThatIsAskedFor() throws StorageSystemException {
     var luks = host.thick("luks", 10).with("crypto_LUKS", "");
-    var plan = system.plan(new Change.ExtendVolume(luks.uuid, 80 * MIB, WithFileSystem.LEAVE));
+    var plan = system.plan(new Change.ExtendVolume(luks.uuid, 80 * MIB, FileSystemResize.LEAVE));
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/luks");
     assertThat(plan.notes()).contains("the volume's content is not resized");
   }
 
   @Test
-  void aFileSystemGrowsIfOneIsSeen() throws StorageFailure {
+  void aFileSystemGrowsIfOneIsSeen() throws StorageSystemException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     var raw = host.thick("raw", 10);
-    var mode = WithFileSystem.GROW_IF_SEEN;
+    var mode = FileSystemResize.GROW_IF_DETECTED;
     assertThat(commands(system.plan(new Change.ExtendVolume(ext.uuid, 80 * MIB, mode))))
         .containsExactly("lvextend -l 20 vg/ext", "resize2fs /dev/vg/ext");
     assertThat(commands(system.plan(new Change.ExtendVolume(raw.uuid, 80 * MIB, mode))))
@@ -343,14 +343,14 @@ class PlansTest {
   }
 
   @Test
-  void aVolumeIsDeletedAtOnce() throws StorageFailure {
-    var change = new Change.Delete(host.thick("a", 10).tagged(OwnTags.MANAGED).uuid);
+  void aVolumeIsDeletedAtOnce() throws StorageSystemException {
+    var change = new Change.Delete(host.thick("a", 10).tagged(VolumeTags.MANAGED).uuid);
     assertThat(commands(system.plan(change))).containsExactly("lvremove -y vg/a");
     assertThat(apply(change).result()).isEqualTo(Result.DONE);
   }
 
   @Test
-  void stripesAndCopiesAreCounted() throws StorageFailure {
+  void stripesAndCopiesAreCounted() throws StorageSystemException {
     assertThat(SpaceDemand.of(laidOut("striped", 3), 10)).isEqualTo(new SpaceDemand(12, 12, 3));
     assertThat(SpaceDemand.of(laidOut("raid1", 2), 10)).isEqualTo(new SpaceDemand(10, 20, 2));
     assertThat(SpaceDemand.of(laidOut("linear", 1), 10)).isEqualTo(new SpaceDemand(10, 10, 1));
@@ -358,9 +358,9 @@ class PlansTest {
     assertThat(SpaceDemand.of(laidOut("raid10", 4), 9)).isEqualTo(new SpaceDemand(10, 20, 4));
     assertThat(SpaceDemand.of(laidOut("raid5_ls", 4), 10)).isEqualTo(new SpaceDemand(12, 16, 4));
     assertThat(SpaceDemand.of(laidOut("raid6", 5), 10)).isEqualTo(new SpaceDemand(12, 20, 5));
-    assertThat(SpaceDemand.layout(laidOut("raid6", 5))).isEqualTo(new Layout(3, 2));
+    assertThat(SpaceDemand.layout(laidOut("raid6", 5))).isEqualTo(new RaidLayout(3, 2));
     assertThatThrownBy(() -> SpaceDemand.of(laidOut("cache", 1), 10))
-        .isInstanceOf(StorageFailure.Unsupported.class);
+        .isInstanceOf(StorageSystemException.Unsupported.class);
   }
 
   private static VolumeRow laidOut(String type, int stripes) {
@@ -370,7 +370,7 @@ class PlansTest {
   }
 
   @Test
-  void aPoolIsMadeAtOnceOrFromPartsOnTheirDevices() throws StorageFailure {
+  void aPoolIsMadeAtOnceOrFromPartsOnTheirDevices() throws StorageSystemException {
     var whole = system.plan(pool(List.of("/dev/sda"), List.of()));
     assertThat(commands(whole))
         .containsExactly(
@@ -386,7 +386,7 @@ class PlansTest {
             "lvchange --addtag lumeo.managed --addtag lumeo.run=ID vg/p");
     assertThat(system.apply(parts, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("p").kind).isEqualTo("thin-pool");
-    assertThat(host.named("p").tags).contains(OwnTags.MANAGED);
+    assertThat(host.named("p").tags).contains(VolumeTags.MANAGED);
   }
 
   private static Change pool(List<String> data, List<String> metadata) {
@@ -395,7 +395,7 @@ class PlansTest {
   }
 
   @Test
-  void largePoolsGetLargerChunksAsLvmChoosesThem() throws StorageFailure {
+  void largePoolsGetLargerChunksAsLvmChoosesThem() throws StorageSystemException {
     host.devices.put("/dev/big", 3L << 20);
     var plan =
         system.plan(
@@ -414,7 +414,7 @@ class PlansTest {
   }
 
   @Test
-  void poolsGrowTheirDataAndTheirMetadata() throws StorageFailure {
+  void poolsGrowTheirDataAndTheirMetadata() throws StorageSystemException {
     var pool = host.pool("pool", 200);
     assertThat(commands(system.plan(new Change.ExtendPoolData(pool.uuid, 1000 * MIB))))
         .containsExactly("lvextend -l 250 vg/pool");
@@ -429,7 +429,7 @@ class PlansTest {
   }
 
   @Test
-  void whatLvmExtendsWithAPoolsDataIsForetold() throws StorageFailure {
+  void whatLvmExtendsWithAPoolsDataIsForetold() throws StorageSystemException {
     host.devices.put("/dev/big", 10_000L);
     var pool = host.pool("pool", 200);
     pool.metadataExtents = 1;
@@ -440,11 +440,11 @@ class PlansTest {
   }
 
   @Test
-  void aPoolExtendsItselfByAProfileOrNever() throws StorageFailure {
+  void aPoolExtendsItselfByAProfileOrNever() throws StorageSystemException {
     var pool = host.pool("pool", 200);
     var on =
         system.plan(
-            new Change.SetSelfExtension(pool.uuid, new SelfExtension(70, 20, true, 900 * MIB)));
+            new Change.SetAutoExtend(pool.uuid, new AutoExtendRule(70, 20, true, 900 * MIB)));
     assertThat(commands(on))
         .containsExactly(
             "tee /etc/lvm/profile/lumeo-70-20.profile",
@@ -457,12 +457,12 @@ class PlansTest {
     assertThat(host.files.get("/etc/lvm/profile/lumeo-70-20.profile"))
         .contains("thin_pool_autoextend_threshold=70");
     assertThat(pool.monitored).isTrue();
-    apply(new Change.SetSelfExtension(pool.uuid, null));
+    apply(new Change.SetAutoExtend(pool.uuid, null));
     assertThat(pool.profile).isEqualTo("lumeo-never");
   }
 
   @Test
-  void aPoolIsRepairedOnceAndWhatItsMetadataWereIsKept() throws StorageFailure {
+  void aPoolIsRepairedOnceAndWhatItsMetadataWereIsKept() throws StorageSystemException {
     var pool = host.pool("pool", 200);
     pool.active = false;
     host.add("lvol0_pmspare", "spare", 4).hidden = true;
@@ -480,16 +480,16 @@ class PlansTest {
             "lvconvert --repair vg/pool",
             "lvchange --addtag lumeo.repaired --addtag lumeo.run=ID vg/pool_meta0");
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
-    assertThat(host.named("pool_meta0").tags).contains(OwnTags.REPAIRED);
+    assertThat(host.named("pool_meta0").tags).contains(VolumeTags.REPAIRED);
     assertThatThrownBy(() -> system.plan(new Change.RepairPoolMetadata(pool.uuid)))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
   }
 
   @Test
-  void aThinRollbackReplacesTheVolumeAndKeepsItsIdentity() throws StorageFailure {
+  void aThinRollbackReplacesTheVolumeAndKeepsItsIdentity() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
-    var snap = host.thin("snap", "pool", 100).tagged(OwnTags.MANAGED, "lumeo.policy=p");
+    var snap = host.thin("snap", "pool", 100).tagged(VolumeTags.MANAGED, "lumeo.policy=p");
     snap.origin = "home";
     snap.skip = true;
     var plan = system.plan(new Change.RollBack(home.uuid, snap.uuid, true, "before"));
@@ -506,7 +506,7 @@ class PlansTest {
             "lvchange -ay -K vg/home");
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("snap").tags).contains("lumeo.policy=p");
-    var after = system.outline();
+    var after = system.basicInventory();
     assertThat(after.nameOf(home.uuid)).contains("vg/home");
     assertThat(after.volume(home.uuid).orElseThrow().origin()).isNull();
     assertThat(after.snapshotsOf(home.uuid))
@@ -515,7 +515,7 @@ class PlansTest {
   }
 
   @Test
-  void aMergeIntoAnOpenOriginIsDelayedAndCanBeCompleted() throws StorageFailure {
+  void aMergeIntoAnOpenOriginIsDelayedAndCanBeCompleted() throws StorageSystemException {
     var data = host.thick("data", 50).with("ext4", "/srv");
     var snap = host.classic("snap", "data", 11);
     var plan = system.plan(new Change.RollBack(data.uuid, snap.uuid, false, "before"));
@@ -527,7 +527,7 @@ class PlansTest {
             "the merge into vg/data waits until vg/data is not in use: unmount it, then run:"
                 + " activate-volume vg/data");
     assertThatThrownBy(() -> apply(new Change.Activate(data.uuid, true)))
-        .isInstanceOf(StorageFailure.Busy.class);
+        .isInstanceOf(StorageSystemException.Busy.class);
     data.mount = "";
     data.open = false;
     var completion = system.plan(new Change.Activate(data.uuid, true));
@@ -538,9 +538,9 @@ class PlansTest {
   }
 
   @Test
-  void aSnapshotThatWasMadeWritableInTheTrashIsNotPurged() throws StorageFailure {
+  void aSnapshotThatWasMadeWritableInTheTrashIsNotPurged() throws StorageSystemException {
     host.pool("pool", 200);
-    var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED);
+    var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     old.readOnly = true;
     apply(new Change.Trash(old.uuid, Duration.ZERO));
     old.readOnly = false;
@@ -549,13 +549,13 @@ class PlansTest {
       assertThatThrownBy(() -> apply(removal)).hasMessageContaining("made writable in the trash");
     }
     apply(new Change.RestoreFromTrash(old.uuid));
-    assertThat(old.tags).containsExactly(OwnTags.MANAGED);
+    assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
   }
 
   @Test
-  void theTrashGivesBackWhatItWasGivenAndLosesItAfterItsTime() throws StorageFailure {
+  void theTrashGivesBackWhatItWasGivenAndLosesItAfterItsTime() throws StorageSystemException {
     host.pool("pool", 200);
-    var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED, "a=b");
+    var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED, "a=b");
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThat(commands(plan))
         .containsExactly(
@@ -573,23 +573,23 @@ class PlansTest {
                 + old.name);
     assertThat(apply(new Change.RestoreFromTrash(old.uuid)).result()).isEqualTo(Result.DONE);
     assertThat(old.name).isEqualTo("old");
-    assertThat(old.tags).containsExactlyInAnyOrder(OwnTags.MANAGED, "a=b");
+    assertThat(old.tags).containsExactlyInAnyOrder(VolumeTags.MANAGED, "a=b");
     assertThat(old.active).isTrue();
     apply(new Change.Trash(old.uuid, Duration.ZERO));
     var purge = system.plan(new Change.Purge(old.uuid));
     assertThat(commands(purge)).containsExactly("lvremove -y vg/" + old.name);
-    assertThat(purge.preconditions()).anyMatch(line -> line.contains(OwnTags.MANAGED));
+    assertThat(purge.preconditions()).anyMatch(line -> line.contains(VolumeTags.MANAGED));
     assertThat(system.apply(purge, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.volumes).doesNotContainKey(old.uuid);
   }
 
   @Test
-  void aPurgeLooksAtNameAndTagsRightBeforeItRemoves() throws StorageFailure {
+  void aPurgeLooksAtNameAndTagsRightBeforeItRemoves() throws StorageSystemException {
     var old = host.thick("lumeo-trash-x", 10);
-    old.tagged(OwnTags.MANAGED, OwnTags.trash("x"), OwnTags.trashUntil(NOW));
+    old.tagged(VolumeTags.MANAGED, VolumeTags.trash("x"), VolumeTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
     // The tag is removed during the backup, after validation.
-    var racing = new RunsBefore(host, "vgcfgbackup", () -> old.tags.remove(OwnTags.MANAGED));
+    var racing = new RunsBefore(host, "vgcfgbackup", () -> old.tags.remove(VolumeTags.MANAGED));
     var other =
         new LvmSystem(
             "host",
@@ -599,29 +599,29 @@ class PlansTest {
             InstantSource.fixed(NOW),
             new Random(1));
     assertThatThrownBy(() -> other.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("precondition no longer holds");
     assertThat(host.volumes).containsKey(old.uuid);
-    assertThat(other.unfinished()).isEmpty();
+    assertThat(other.unfinishedPlans()).isEmpty();
   }
 
   @Test
-  void whatSomebodyHoldsInTheLastMomentIsNotRemoved() throws StorageFailure {
+  void whatSomebodyHoldsInTheLastMomentIsNotRemoved() throws StorageSystemException {
     var old = host.thick("lumeo-trash-x", 10);
-    old.tagged(OwnTags.MANAGED, OwnTags.trash("x"), OwnTags.trashUntil(NOW));
+    old.tagged(VolumeTags.MANAGED, VolumeTags.trash("x"), VolumeTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
     host.files.clear();
     var racing = new RunsBefore(host, "vgcfgbackup", () -> old.tags.add("lumeo.hold=ann"));
     assertThatThrownBy(() -> another(racing).apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("and no others");
     assertThat(host.volumes).containsKey(old.uuid);
   }
 
   /// An agent's probe opens each volume briefly.
   @Test
-  void whatIsOpenForAMomentIsWaitedFor() throws StorageFailure {
-    var old = host.thick("old", 10).tagged(OwnTags.MANAGED);
+  void whatIsOpenForAMomentIsWaitedFor() throws StorageSystemException {
+    var old = host.thick("old", 10).tagged(VolumeTags.MANAGED);
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
     var looks = new AtomicInteger();
     var looking =
@@ -645,7 +645,7 @@ class PlansTest {
 
   /// A thin volume is created between LVM's report and the kernel query.
   @Test
-  void aLookThatWasOvertakenIsTakenAgain() throws StorageFailure {
+  void aLookThatWasOvertakenIsTakenAgain() throws StorageSystemException {
     var pool = host.pool("p", 100);
     var status = "vg-p-tpool: 0 819200 thin-pool %d 112/1024 0/6400 - rw discard_passdown - 256\n";
     host.statuses = status.formatted(2);
@@ -655,7 +655,7 @@ class PlansTest {
   }
 
   @Test
-  void aGroupWithoutThinPoolsGoesBackToItsBackup() throws StorageFailure {
+  void aGroupWithoutThinPoolsGoesBackToItsBackup() throws StorageSystemException {
     var data = host.thick("data", 10);
     data.active = false;
     var text = host.backupText();
@@ -667,7 +667,7 @@ class PlansTest {
   }
 
   @Test
-  void tagsNamesAndDiscardsAreChangedOnlyWhereTheyDiffer() throws StorageFailure {
+  void tagsNamesAndDiscardsAreChangedOnlyWhereTheyDiffer() throws StorageSystemException {
     var pool = host.pool("pool", 100);
     var data = host.thick("data", 10).tagged("old", "both");
     var tags =
@@ -693,7 +693,7 @@ class PlansTest {
   }
 
   @Test
-  void aDeviceIsAddedByTheNameThatLvmHasForIt() throws StorageFailure {
+  void aDeviceIsAddedByTheNameThatLvmHasForIt() throws StorageSystemException {
     host.withBlankDevice("/dev/sdq").links.put("/dev/disk/by-id/spare", "/dev/sdq");
     var add = new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("/dev/disk/by-id/spare"));
     assertThat(commands(system.plan(add))).containsExactly("vgextend vg /dev/sdq");
@@ -702,12 +702,12 @@ class PlansTest {
   }
 
   @Test
-  void aPlanThatIsNotOfThisMomentIsNotApplied() throws StorageFailure {
+  void aPlanThatIsNotOfThisMomentIsNotApplied() throws StorageSystemException {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.sequence++;
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Moved.class)
+        .isInstanceOf(StorageSystemException.StalePlan.class)
         .hasMessageContaining("sequence 8");
     host.sequence--;
     var forged =
@@ -722,7 +722,7 @@ class PlansTest {
             List.of(),
             List.of());
     assertThatThrownBy(() -> system.apply(forged, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Moved.class);
+        .isInstanceOf(StorageSystemException.StalePlan.class);
     assertThat(host.programs).doesNotContain("rm");
     var elsewhere =
         new Plan(
@@ -736,93 +736,93 @@ class PlansTest {
             List.of(),
             List.of());
     assertThatThrownBy(() -> system.apply(elsewhere, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
   }
 
   @Test
-  void aPlanStopsBetweenStepsWhenAskedAndTakesBackWhatItCan() throws StorageFailure {
+  void aPlanStopsBetweenStepsWhenAskedAndTakesBackWhatItCan() throws StorageSystemException {
     host.pool("pool", 200);
-    var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED);
+    var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThatThrownBy(() -> system.apply(plan, new StopsBefore("rename")))
-        .isInstanceOf(StorageFailure.Cancelled.class);
-    assertThat(old.tags).containsExactly(OwnTags.MANAGED);
-    assertThat(system.unfinished()).isEmpty();
+        .isInstanceOf(StorageSystemException.Cancelled.class);
+    assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
+    assertThat(system.unfinishedPlans()).isEmpty();
 
     var data = host.thick("data", 10).with("ext4", "/srv");
     var growth = system.plan(extend(data, 80));
     assertThatThrownBy(() -> system.apply(growth, new StopsBefore("grow the file system")))
-        .isInstanceOf(StorageFailure.Cancelled.class)
+        .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("cannot be rolled back");
-    assertThat(system.unfinished()).hasSize(1);
-    assertThat(system.finish(system.unfinished().getFirst(), ProgressMonitor.none()).result())
+    assertThat(system.unfinishedPlans()).hasSize(1);
+    assertThat(system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none()).result())
         .isEqualTo(Result.DONE);
     assertThat(data.contentBytes).isEqualTo(80 * MIB);
   }
 
   @Test
-  void aHalfDonePlanIsTakenBackWhereAllOfItCanBe() throws StorageFailure {
+  void aHalfDonePlanIsTakenBackWhereAllOfItCanBe() throws StorageSystemException {
     host.pool("pool", 200);
-    var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED);
+    var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     breakBefore("old, lumeo-trash-", new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThat(old.tags).hasSize(3);
 
-    var outcome = system.undo(system.unfinished().getFirst(), ProgressMonitor.none());
+    var outcome = system.undo(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(outcome.effects()).containsExactly("the plan was rolled back");
-    assertThat(old.tags).containsExactly(OwnTags.MANAGED);
-    assertThat(system.unfinished()).isEmpty();
+    assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
+    assertThat(system.unfinishedPlans()).isEmpty();
   }
 
   /// The user has kept writing since, and a merge would lose those writes.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aRollbackThatWasCutBeforeItsCommitIsTakenBackAndNotFinished(boolean inUse)
-      throws StorageFailure {
+      throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
-    var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
+    var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
     home.open = inUse;
     breakBefore(
         inUse ? "--merge" : "-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
     assertThat(host.find("safety")).isPresent();
 
-    var outcome = system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
+    var outcome = system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(host.named("monday").uuid).isEqualTo(monday.uuid);
     assertThat(host.find("safety")).isEmpty();
     assertThat(home.merging).isFalse();
-    assertThat(system.unfinished()).isEmpty();
+    assertThat(system.unfinishedPlans()).isEmpty();
   }
 
   @Test
-  void aSecondRollbackIsRefusedUntilTheInterruptedOneIsUndone() throws StorageFailure {
+  void aSecondRollbackIsRefusedUntilTheInterruptedOneIsUndone() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
-    var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
+    var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
     breakBefore("-y", new Change.RollBack(home.uuid, monday.uuid, true, null));
     var again = new Change.RollBack(home.uuid, monday.uuid, true, "safety");
 
     assertThatThrownBy(() -> apply(again)).hasMessageContaining("interrupted rollback");
     assertThat(host.named("home")).isSameAs(home);
 
-    system.undo(system.unfinished().getFirst(), ProgressMonitor.none());
+    system.undo(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
     apply(again);
     assertThat(host.named("home")).isNotSameAs(home);
   }
 
   @Test
-  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand() throws StorageFailure {
+  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
-    var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
+    var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
     breakBefore("-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
     host.volumes.remove(home.uuid); // lvremove has outlived the process
     List.copyOf(host.volumes.values()).getLast().called("home");
 
-    var outcome = system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
+    var outcome = system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(host.find("safety")).isPresent();
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -830,22 +830,22 @@ class PlansTest {
   }
 
   @Test
-  void aHalfDonePlanThatCannotBeTakenBackIsOnlyFinished() throws StorageFailure {
+  void aHalfDonePlanThatCannotBeTakenBackIsOnlyFinished() throws StorageSystemException {
     var data = host.thick("data", 10).with("ext4", "/srv");
     breakBefore("resize2fs", extend(data, 80));
-    var half = system.unfinished().getFirst();
+    var half = system.unfinishedPlans().getFirst();
 
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("nothing undoes 'extend vg/data to 80 MiB'; finish it");
-    assertThat(system.finish(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.resume(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("nothing to roll back");
   }
 
   /// Lets the process die right before that command of the change's plan.
-  private void breakBefore(String word, Change change) throws StorageFailure {
+  private void breakBefore(String word, Change change) throws StorageSystemException {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains(word)) {
         throw new SimulatedHost.Killed();
@@ -862,7 +862,7 @@ class PlansTest {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     var others =
-        new ChangeLocks(directory.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg");
+        new PoolLockManager(directory.resolve("locks/host")).acquire(SimulatedHost.GROUP_UUID, "vg");
     var waiting = new FutureTask<>(() -> system.apply(plan, ProgressMonitor.none()));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
@@ -874,23 +874,23 @@ class PlansTest {
   }
 
   @Test
-  void aHostWhoseKernelHangsGetsNoMoreChangesUntilItAnswers() throws StorageFailure {
+  void aHostWhoseKernelHangsGetsNoMoreChangesUntilItAnswers() throws StorageSystemException {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.inject(SimulatedHost.Trouble.HANGS_IN_THE_KERNEL, 4);
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.TimedOut.class);
+        .isInstanceOf(StorageSystemException.TimedOut.class);
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Unreachable.class)
+        .isInstanceOf(StorageSystemException.Unreachable.class)
         .hasMessageContaining("hung in the kernel");
     system.inventory();
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   @Test
-  void backupsThatHaveHadTheirTimeGo() throws StorageFailure {
+  void backupsThatHaveHadTheirTimeGo() throws StorageSystemException {
     for (int i = 0; i < 60; i++) {
-      var id = PlanId.at(NOW.minus(Duration.ofDays(40 + i)), new Random(i));
+      var id = PlanId.generate(NOW.minus(Duration.ofDays(40 + i)), new Random(i));
       host.files.put(
           "/var/lib/lumeo/vgcfg/" + new BackupName("vg", i, "rename", id).fileName(), "old");
     }

@@ -5,8 +5,8 @@ import io.lumeo.lvm.health.Checkup;
 import io.lumeo.lvm.health.DeviceStack;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.inventory.LvmSettings;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -102,7 +102,7 @@ public final class SampleReport {
     ambiguousAtBoot.put(uuid, reference);
   }
 
-  public CheckResult diagnose(Advisor advisor) {
+  public HealthCheckResult diagnose(RemedyAdvisor advisor) {
     var inventory = advisor.inventory();
     var rows = new HashMap<String, Map<String, String>>();
     for (var volume : inventory.volumes()) {

@@ -13,17 +13,17 @@ import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.RunDigest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -217,14 +217,14 @@ class CarriedPartsTest {
     }
 
     private byte[] sum(List<String> table) {
-      var sum = new RunDigest();
-      sum.add(
+      var sum = new PaddedDigest();
+      sum.update(
           ByteBuffer.wrap(
               read(
                   table,
-                  RunDigest.BEFORE_BYTES,
-                  size(table) - RunDigest.BEFORE_BYTES - RunDigest.BEHIND_BYTES)));
-      return sum.end();
+                  PaddedDigest.LEADING_PAD_BYTES,
+                  size(table) - PaddedDigest.LEADING_PAD_BYTES - PaddedDigest.TRAILING_PAD_BYTES)));
+      return sum.finish();
     }
   }
 
@@ -235,14 +235,14 @@ class CarriedPartsTest {
   }
 
   private static byte[] sumOf(byte[]... pieces) {
-    var sum = new RunDigest();
+    var sum = new PaddedDigest();
     for (var piece : pieces) {
-      sum.add(ByteBuffer.wrap(piece));
+      sum.update(ByteBuffer.wrap(piece));
     }
-    return sum.end();
+    return sum.finish();
   }
 
-  private String begin(String name, String base) throws StorageFailure {
+  private String begin(String name, String base) throws StorageSystemException {
     var change =
         new Change.BeginCopy(
             pool.uuid, name, 8 << 20, base, "far-" + name, "far-home", NOW, new TreeSet<>());
@@ -252,27 +252,27 @@ class CarriedPartsTest {
         .orElseThrow();
   }
 
-  private void complete(String uuid) throws StorageFailure {
+  private void complete(String uuid) throws StorageSystemException {
     lvm.apply(lvm.plan(new Change.CompleteCopy(uuid)), ProgressMonitor.none());
   }
 
-  private Volume volume(String uuid) throws StorageFailure {
-    return lvm.outline().volume(uuid).orElseThrow();
+  private Volume volume(String uuid) throws StorageSystemException {
+    return lvm.basicInventory().volume(uuid).orElseThrow();
   }
 
   @Test
   void partsOfSectorsAreNotRounded() {
-    for (var part : List.of(new Extent(1, 512), new Extent(512, 513))) {
+    for (var part : List.of(new VolumeRange(1, 512), new VolumeRange(512, 513))) {
       assertThatThrownBy(() -> DeviceParts.table("/dev/vg/lv", List.of(part)))
           .hasMessageContaining("sector-aligned");
     }
   }
 
   @Test
-  void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageFailure {
+  void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageSystemException {
     var content = some(8 << 20, 1);
     mapper.contents.put("/dev/vg/monday", content);
-    var parts = List.of(new Extent(BLOCK, BLOCK), new Extent(5 * BLOCK, 2 * BLOCK));
+    var parts = List.of(new VolumeRange(BLOCK, BLOCK), new VolumeRange(5 * BLOCK, 2 * BLOCK));
     var expected = new byte[(int) (3 * BLOCK)];
     System.arraycopy(content, (int) BLOCK, expected, 0, (int) BLOCK);
     System.arraycopy(content, (int) (5 * BLOCK), expected, (int) BLOCK, (int) (2 * BLOCK));
@@ -296,7 +296,7 @@ class CarriedPartsTest {
   void beforeAndBehindARunAreZeroes() {
     assertThat(
             DeviceParts.table(
-                "/dev/vg/a", List.of(new Extent(0, BLOCK), new Extent(4 * BLOCK, 2 * BLOCK))))
+                "/dev/vg/a", List.of(new VolumeRange(0, BLOCK), new VolumeRange(4 * BLOCK, 2 * BLOCK))))
         .isEqualTo(
             """
             0 8192 zero
@@ -307,11 +307,11 @@ class CarriedPartsTest {
   }
 
   @Test
-  void aCopyIsWrittenCompletedAndTheBaseOfTheNext() throws StorageFailure {
+  void aCopyIsWrittenCompletedAndTheBaseOfTheNext() throws StorageSystemException {
     var first = begin("first", null);
-    assertThat(OwnTags.isArriving(volume(first).tags())).isTrue();
+    assertThat(VolumeTags.isIncompleteCopy(volume(first).tags())).isTrue();
     var bytes = some((int) (2 * BLOCK), 2);
-    try (var open = lvm.open(first, List.of(new Extent(2 * BLOCK, 2 * BLOCK)), true)) {
+    try (var open = lvm.open(first, List.of(new VolumeRange(2 * BLOCK, 2 * BLOCK)), true)) {
       open.write(0, ByteBuffer.wrap(bytes, 0, (int) BLOCK));
       open.write(BLOCK, ByteBuffer.wrap(bytes, (int) BLOCK, (int) BLOCK));
       assertThat(open.digest()).isEqualTo(sumOf(bytes));
@@ -322,15 +322,15 @@ class CarriedPartsTest {
     assertThat(copy.readOnly()).isTrue();
     assertThat(copy.active()).isFalse();
     assertThat(copy.origin()).isEqualTo("far-home");
-    assertThat(OwnTags.copiedIn(copy.tags())).contains("far-first");
-    assertThat(OwnTags.createdIn(copy.tags())).contains(NOW);
-    assertThatThrownBy(() -> lvm.open(first, List.of(new Extent(0, BLOCK)), true))
+    assertThat(VolumeTags.copySourceIn(copy.tags())).contains("far-first");
+    assertThat(VolumeTags.createdIn(copy.tags())).contains(NOW);
+    assertThatThrownBy(() -> lvm.open(first, List.of(new VolumeRange(0, BLOCK)), true))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("cannot write to");
     assertThat(lvm.plan(new Change.CompleteCopy(first)).isEmpty()).isTrue();
 
     var second = begin("second", first);
-    assertThat(OwnTags.arrivingOnIn(volume(second).tags())).contains("far-first");
+    assertThat(VolumeTags.copyBaseIn(volume(second).tags())).contains("far-first");
     assertThat(volume(second).origin()).isEqualTo("far-home");
     assertThatThrownBy(() -> begin("third", second))
         .isInstanceOf(Refused.class)
@@ -341,15 +341,15 @@ class CarriedPartsTest {
   }
 
   @Test
-  void whatIsEmptiedReadsAsZeroesWhateverThePoolDoesWithDiscards() throws StorageFailure {
+  void whatIsEmptiedReadsAsZeroesWhateverThePoolDoesWithDiscards() throws StorageSystemException {
     var copy = begin("copy", null);
-    var parts = List.of(new Extent(BLOCK, 2 * BLOCK));
+    var parts = List.of(new VolumeRange(BLOCK, 2 * BLOCK));
     for (boolean discards : List.of(true, false)) {
       mapper.discards = discards;
       var content = some(8 << 20, 3);
       mapper.contents.put("/dev/vg/copy", content.clone());
       try (var open = lvm.open(copy, parts, true)) {
-        open.empty();
+        open.zero();
       }
       Arrays.fill(content, (int) BLOCK, (int) (3 * BLOCK), (byte) 0);
       assertThat(mapper.contents.get("/dev/vg/copy")).isEqualTo(content);
@@ -367,10 +367,10 @@ class CarriedPartsTest {
 
   /// A leftover device invisibly keeps the snapshot open.
   @Test
-  void whatAKilledProcessLeftIsLetGoOf() throws StorageFailure {
-    var left = lvm.open(monday.uuid, List.of(new Extent(0, BLOCK)), false);
+  void whatAKilledProcessLeftIsLetGoOf() throws StorageSystemException {
+    var left = lvm.open(monday.uuid, List.of(new VolumeRange(0, BLOCK)), false);
     assertThat(mapper.tables).hasSize(1);
-    assertThat(system().unfinished(system().outline())).isEmpty();
+    assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
     assertThat(mapper.tables).as("somebody reads it").hasSize(1);
     left.close();
     mapper.tables.put("lumeo-parts-left", List.of("0 8192 zero"));
@@ -378,18 +378,18 @@ class CarriedPartsTest {
     new OpenParts(
             new HostCommands(mapper),
             directory.resolve("open-parts/here"),
-            new ChangeLocks(directory.resolve("locks/here")),
+            new PoolLockManager(directory.resolve("locks/here")),
             (_, _) -> {})
         .mark(
             "lumeo-parts-left",
             Optional.of(new OpenParts.Inactive(SimulatedHost.GROUP_UUID, monday.uuid)));
-    assertThat(system().unfinished(system().outline())).isEmpty();
+    assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
     assertThat(mapper.tables).isEmpty();
     assertThat(monday.active).isFalse();
   }
 
   @Test
-  void whatHasChangedIsToldByThinDelta() throws StorageFailure {
+  void whatHasChangedIsToldByThinDelta() throws StorageSystemException {
     var tuesday = host.thin("tuesday", "pool", 2).of("home");
     mapper.delta =
         """
@@ -407,17 +407,17 @@ class CarriedPartsTest {
         """;
     assertThat(lvm.delta(tuesday.uuid, monday.uuid))
         .isEqualTo(
-            new Delta(
-                List.of(new Extent(5 * BLOCK, 3 * BLOCK), new Extent(127 * BLOCK, BLOCK)),
-                List.of(new Extent(10 * BLOCK, BLOCK))));
+            new SnapshotDelta(
+                List.of(new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(127 * BLOCK, BLOCK)),
+                List.of(new VolumeRange(10 * BLOCK, BLOCK))));
     assertThat(lvm.delta(tuesday.uuid, null).written())
         .as("all that it has")
-        .startsWith(new Extent(0, 8 * BLOCK));
+        .startsWith(new VolumeRange(0, 8 * BLOCK));
     // Data from before a shrink reappears, and was not in the base.
     monday.extents = 1;
     assertThat(lvm.delta(tuesday.uuid, monday.uuid).written())
         .as("what lies behind the end of the base")
-        .isEqualTo(List.of(new Extent(5 * BLOCK, 3 * BLOCK), new Extent(80 * BLOCK, 48 * BLOCK)));
+        .isEqualTo(List.of(new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(80 * BLOCK, 48 * BLOCK)));
     mapper.delta = "thin_delta: unknown option";
     assertThatThrownBy(() -> lvm.delta(tuesday.uuid, monday.uuid))
         .isInstanceOf(CommandFailed.class)
@@ -426,7 +426,7 @@ class CarriedPartsTest {
 
   /// A database's daily changes can be millions of runs.
   @Test
-  void whatHasChangedInTooManyPlacesIsToldMoreRoughly() throws StorageFailure {
+  void whatHasChangedInTooManyPlacesIsToldMoreRoughly() throws StorageSystemException {
     long runs = ThinDeltaParser.MOST_PARTS + 9L;
     var answer = new ThinDeltaParser(Long.MAX_VALUE);
     answer.write(UTF_8.encode("<superblock data_block_size=\"128\">"));

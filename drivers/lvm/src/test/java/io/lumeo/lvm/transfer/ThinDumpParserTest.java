@@ -2,7 +2,7 @@ package io.lumeo.lvm.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +27,6 @@ class ThinDumpParserTest {
             """));
 
     assertThat(parser.inherited())
-        .containsExactly(new Extent(0, 3 << 16), new Extent(4 << 16, 1 << 16));
+        .containsExactly(new VolumeRange(0, 3 << 16), new VolumeRange(4 << 16, 1 << 16));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.agent.change;
 
 import io.lumeo.audit.AuditResult;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import java.util.OptionalLong;
@@ -17,15 +17,15 @@ public sealed interface ActionResult {
   /// The action succeeded, or will complete by itself.
   ///
   /// @param reclaimedBytes what a trim freed; empty for other actions, or if unknown
-  record Done(Outcome outcome, OptionalLong reclaimedBytes) implements ActionResult {
+  record Done(PlanOutcome outcome, OptionalLong reclaimedBytes) implements ActionResult {
     /// The result of anything but a trim.
-    public Done(Outcome outcome) {
+    public Done(PlanOutcome outcome) {
       this(outcome, OptionalLong.empty());
     }
 
     /// The result of an action that needed no plan.
-    public Done(Outcome.Result result, String words) {
-      this(new Outcome("", result, List.of(), List.of(words), List.of()));
+    public Done(PlanOutcome.Result result, String words) {
+      this(new PlanOutcome("", result, List.of(), List.of(words), List.of()));
     }
 
     @Override
@@ -64,7 +64,7 @@ public sealed interface ActionResult {
   /// @param uncertain whether some of it may have been done all the same
   /// @param cause where callers must tell kinds of failure apart, such as damage from an
   ///   interruption; else null
-  record Failed(String words, boolean uncertain, @Nullable StorageFailure cause)
+  record Failed(String words, boolean uncertain, @Nullable StorageSystemException cause)
       implements ActionResult {
     /// A failure of no particular kind.
     public Failed(String words, boolean uncertain) {
@@ -72,7 +72,7 @@ public sealed interface ActionResult {
     }
 
     /// A failure that has changed nothing, and keeps its kind.
-    public Failed(StorageFailure cause) {
+    public Failed(StorageSystemException cause) {
       this(cause.getMessage(), false, cause);
     }
   }
@@ -80,7 +80,7 @@ public sealed interface ActionResult {
   /// Whether it succeeded, or would in a dry run.
   default boolean isGood() {
     return switch (this) {
-      case Done(var outcome, _) -> outcome.result() != Outcome.Result.UNDONE;
+      case Done(var outcome, _) -> outcome.result() != PlanOutcome.Result.UNDONE;
       case Would _ -> true;
       case Refused _, Unsupported _, Failed _ -> false;
     };
@@ -102,28 +102,28 @@ public sealed interface ActionResult {
   }
 
   /// The result of a failure before anything was changed.
-  static ActionResult notBegun(StorageFailure failure) {
+  static ActionResult notBegun(StorageSystemException failure) {
     return of(failure) instanceof Refused refused
         ? refused
         : new Failed(failure.getMessage(), false);
   }
 
   /// The result of a failure to apply a plan.
-  static ActionResult of(StorageFailure failure) {
+  static ActionResult of(StorageSystemException failure) {
     var reason = failure.getMessage();
     return switch (failure) {
-      case StorageFailure.Refused _,
-          StorageFailure.OutOfSpace _,
-          StorageFailure.Unsupported _,
-          StorageFailure.NotFound _ ->
+      case StorageSystemException.Refused _,
+          StorageSystemException.OutOfSpace _,
+          StorageSystemException.Unsupported _,
+          StorageSystemException.NotFound _ ->
           new Refused(reason);
-      case StorageFailure.Moved _, StorageFailure.Busy _, StorageFailure.Denied _ ->
+      case StorageSystemException.StalePlan _, StorageSystemException.Busy _, StorageSystemException.Denied _ ->
           new Failed(reason, false);
-      case StorageFailure.CommandFailed _,
-          StorageFailure.TimedOut _,
-          StorageFailure.Unreachable _,
-          StorageFailure.Partial _,
-          StorageFailure.Cancelled _ ->
+      case StorageSystemException.CommandFailed _,
+          StorageSystemException.TimedOut _,
+          StorageSystemException.Unreachable _,
+          StorageSystemException.PartiallyApplied _,
+          StorageSystemException.Cancelled _ ->
           new Failed(reason, true);
     };
   }

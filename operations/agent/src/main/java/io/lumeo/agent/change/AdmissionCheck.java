@@ -1,6 +1,6 @@
 package io.lumeo.agent.change;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 
@@ -10,8 +10,8 @@ public interface AdmissionCheck {
 
   /// Checks a change before it is planned.
   ///
-  /// @throws StorageFailure if the system cannot be queried
-  Verdict judge(StorageSystem system, Change change) throws StorageFailure;
+  /// @throws StorageSystemException if the system cannot be queried
+  Verdict judge(StorageSystem system, Change change) throws StorageSystemException;
 
   /// The result of an admission check.
   sealed interface Verdict {}

@@ -4,9 +4,9 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ record ChangeFields(Change change, Optional<Inventory> seen) {
   private static final int LONGEST = 500;
 
   /// Adds them to an outcome line, whose first target is what was changed or copied.
-  AuditEntry addedTo(AuditEntry line, Outcome outcome) {
+  AuditEntry addedTo(AuditEntry line, PlanOutcome outcome) {
     var targets =
         Stream.concat(line.targets().stream(), outcome.volumes().stream()).distinct().toList();
     var wider = line.about(targets, line.decision());
@@ -43,7 +43,7 @@ record ChangeFields(Change change, Optional<Inventory> seen) {
     var fields = new HashMap<String, @Nullable Object>();
     seen.volume(uuid)
         .ifPresent(volume -> {
-          fields.put("name", OwnTags.trashedNameIn(volume.tags()).orElse(volume.name()));
+          fields.put("name", VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name()));
           fields.put("sizeBytes", volume.sizeBytes());
           fields.put("tags", List.copyOf(volume.tags()));
           fields.put("origin", volume.origin());

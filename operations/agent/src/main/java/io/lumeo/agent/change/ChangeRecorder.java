@@ -11,7 +11,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.Sha256;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.plan.Difference;
+import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.util.HashSet;
@@ -368,7 +368,7 @@ public final class ChangeRecorder {
 
   private static SortedMap<String, String> before(Open open) {
     var fields = name(open.intent());
-    fields.put(Difference.SEQUENCE, String.valueOf(open.sequence()));
+    fields.put(SizeDiff.SEQUENCE, String.valueOf(open.sequence()));
     return fields;
   }
 

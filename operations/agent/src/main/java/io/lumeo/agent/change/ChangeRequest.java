@@ -2,7 +2,7 @@ package io.lumeo.agent.change;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
@@ -20,14 +20,14 @@ public final class ChangeRequest {
   @Nullable String verb;
   private @Nullable Confirmation confirmation;
 
-  /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
+  /// Builds the change from the system's [outline][StorageSystem#basicInventory], e.g. by resolving names.
   @FunctionalInterface
   public interface Wish {
     /// Builds the change.
     ///
-    /// @throws StorageFailure if it cannot be built from this inventory
+    /// @throws StorageSystemException if it cannot be built from this inventory
     /// @throws IOException if other input cannot be read
-    Change of(Inventory inventory) throws StorageFailure, IOException;
+    Change of(Inventory inventory) throws StorageSystemException, IOException;
   }
 
   /// Sees each plan right before it is applied, and throws to stop it. Not called in a dry run.
@@ -36,9 +36,9 @@ public final class ChangeRequest {
     /// Confirms a plan.
     ///
     /// @return whether a user approved this exact plan, which disables replanning
-    /// @throws StorageFailure to reject the plan
+    /// @throws StorageSystemException to reject the plan
     /// @throws IOException if the confirmation cannot be obtained
-    boolean confirm(PlanView plan) throws StorageFailure, IOException;
+    boolean confirm(PlanView plan) throws StorageSystemException, IOException;
   }
 
   /// Creates a request for a fixed change. The first plan uses the system's cached inventory.
@@ -65,7 +65,7 @@ public final class ChangeRequest {
     return this;
   }
 
-  /// Fails with [StorageFailure.Moved] unless the pool is at the sequence that a dry run showed.
+  /// Fails with [StorageSystemException.StalePlan] unless the pool is at the sequence that a dry run showed.
   public ChangeRequest atSequence(long expected) {
     sequence = expected;
     return this;
@@ -86,10 +86,10 @@ public final class ChangeRequest {
   /// Checks the expected sequence and asks for confirmation.
   ///
   /// @return whether the caller wants this plan and no other
-  boolean confirm(ChangeResult planned) throws StorageFailure, IOException {
+  boolean confirm(ChangeResult planned) throws StorageSystemException, IOException {
     var found = planned.plan().sequence();
     if (sequence != null && sequence != found) {
-      throw new StorageFailure.Moved(
+      throw new StorageSystemException.StalePlan(
           "%s has changed since the plan was created (sequence %d, now %d); review the plan again"
               .formatted(system.name(), sequence, found));
     }

@@ -7,13 +7,13 @@ import io.lumeo.audit.Executed;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.Purpose;
+import io.lumeo.storage.plan.ChangeAuditContext;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -153,14 +153,14 @@ public final class ChangeService {
   /// Applies a change and throws on failure. Since the caller sees errors, only applied plans and
   /// admission rejections are recorded, under a verb derived from the change.
   ///
-  /// @throws StorageFailure if the change fails or cannot be recorded: `Refused` before, `Partial`
+  /// @throws StorageSystemException if the change fails or cannot be recorded: `Refused` before, `PartiallyApplied`
   ///     afterwards
   /// @throws IOException only from the request's change factory or confirmation
-  public ChangeResult change(ChangeRequest request) throws StorageFailure, IOException {
+  public ChangeResult change(ChangeRequest request) throws StorageSystemException, IOException {
     var system = request.system;
     var wish = request.wish;
     for (var attempt = 1; ; attempt++) {
-      var seen = wish == null ? Optional.<Inventory>empty() : Optional.of(system.outline());
+      var seen = wish == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
       var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
       var derived = ChangeVerbs.intent(request.author, system.name(), change, seen);
       var intent = request.verb == null ? derived : derived.as(request.verb);
@@ -173,7 +173,7 @@ public final class ChangeService {
         if (attempt < ATTEMPTS) {
           continue;
         }
-        throw new StorageFailure.Moved(
+        throw new StorageSystemException.StalePlan(
             "the volume is being resized concurrently; check its size and retry");
       }
       var planned = new ChangeResult(plan, seen, Optional.empty());
@@ -193,7 +193,7 @@ public final class ChangeService {
                     seen,
                     () -> system.apply(plan, request.progress));
         return new ChangeResult(plan, seen, Optional.of(outcome));
-      } catch (StorageFailure.Moved moved) {
+      } catch (StorageSystemException.StalePlan moved) {
         if (isPlanSeen || attempt == ATTEMPTS) {
           throw moved;
         }
@@ -203,8 +203,8 @@ public final class ChangeService {
 
   /// Applies a fixed change without confirmation. Not for a dry run.
   ///
-  /// @throws StorageFailure if the change fails or cannot be recorded
-  public Outcome change(StorageSystem system, Author author, Change change) throws StorageFailure {
+  /// @throws StorageSystemException if the change fails or cannot be recorded
+  public PlanOutcome change(StorageSystem system, Author author, Change change) throws StorageSystemException {
     try {
       return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
     } catch (IOException e) {
@@ -223,7 +223,7 @@ public final class ChangeService {
       Plan plan;
       try {
         plan = plan(system, change, gate.judge(system, change), attempt == 1);
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         return notApplied(intent, reason, ActionResult.notBegun(failure));
       } catch (RuntimeException bug) {
         var words = "%s cannot plan: %s".formatted(system.name(), bug);
@@ -236,10 +236,10 @@ public final class ChangeService {
         return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
       }
       var why = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
-      var purpose = new Purpose(intent.verb(), "%s: %s".formatted(intent.actor(), why));
+      var purpose = new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), why));
       var applied =
           apply(system, intent, plan, why, null, () -> purpose.apply(system, plan, progress));
-      if (!(applied.thrown() instanceof StorageFailure.Moved) || attempt == ATTEMPTS) {
+      if (!(applied.thrown() instanceof StorageSystemException.StalePlan) || attempt == ATTEMPTS) {
         return applied.result();
       }
     }
@@ -256,7 +256,7 @@ public final class ChangeService {
   ///
   /// @throws IOException if the audit log cannot be written
   public ActionResult skip(Intent intent, String reason) throws IOException {
-    return note(intent, new ActionResult.Done(Outcome.Result.UNCHANGED, reason), reason);
+    return note(intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
   }
 
   /// A change that has no plan, such as one of the nodes of a cluster.
@@ -264,14 +264,14 @@ public final class ChangeService {
   public interface Unplanned<T> {
     /// Applies the change.
     ///
-    /// @throws StorageFailure if it fails
-    T run() throws StorageFailure;
+    /// @throws StorageSystemException if it fails
+    T run() throws StorageSystemException;
   }
 
   /// Makes such a change between its two audit lines. Not for a dry run.
   ///
-  /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
-  public <T> T perform(Intent intent, String reason, Unplanned<T> change) throws StorageFailure {
+  /// @throws StorageSystemException also if it cannot be recorded: `Refused` before, `PartiallyApplied` afterwards
+  public <T> T perform(Intent intent, String reason, Unplanned<T> change) throws StorageSystemException {
     if (recorders == null) {
       return change.run();
     }
@@ -284,14 +284,14 @@ public final class ChangeService {
         var result = change.run();
         pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
         return result;
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         var words = "%s; %s".formatted(reason, failure.getMessage());
         pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), words)));
         throw failure;
       }
     } catch (IOException e) {
       throw isBegun
-          ? new StorageFailure.Partial(
+          ? new StorageSystemException.PartiallyApplied(
               "%s finished, but its outcome could not be recorded: %s"
                   .formatted(intent.verb(), e.getMessage()),
               e)
@@ -301,22 +301,22 @@ public final class ChangeService {
 
   /// Finishes an interrupted plan. Not for a dry run.
   ///
-  /// @throws StorageFailure if the plan cannot be finished or recorded
-  public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
-      throws StorageFailure {
-    return settle(system, author, "plan.finish", half.plan(), () -> system.finish(half, progress));
+  /// @throws StorageSystemException if the plan cannot be finished or recorded
+  public PlanOutcome finish(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
+      throws StorageSystemException {
+    return settle(system, author, "plan.finish", half.plan(), () -> system.resume(half, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
   ///
-  /// @throws StorageFailure if the plan cannot be rolled back or recorded
-  public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
-      throws StorageFailure {
+  /// @throws StorageSystemException if the plan cannot be rolled back or recorded
+  public PlanOutcome undo(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
+      throws StorageSystemException {
     return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
   }
 
-  private Outcome settle(StorageSystem system, Author author, String verb, Plan plan, Work work)
-      throws StorageFailure {
+  private PlanOutcome settle(StorageSystem system, Author author, String verb, Plan plan, Work work)
+      throws StorageSystemException {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
@@ -328,18 +328,18 @@ public final class ChangeService {
   /// applying.
   private static Plan plan(
       StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isLookFresh)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (verdict instanceof AdmissionCheck.Closed(var reason)) {
-      throw new StorageFailure.Refused(reason);
+      throw new StorageSystemException.Refused(reason);
     }
-    var plan = isLookFresh ? system.planFromLastLook(change) : system.plan(change);
+    var plan = isLookFresh ? system.planFromCachedState(change) : system.plan(change);
     return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
   }
 
   /// Whether a volume was resized between building the change and planning it. A relative resize
   /// would then lose the concurrent one.
   private static boolean isResizeStale(StorageSystem system, Plan plan, Inventory seen)
-      throws StorageFailure {
+      throws StorageSystemException {
     var uuid =
         switch (plan.change()) {
           case Change.ExtendVolume extend -> extend.volume();
@@ -351,7 +351,7 @@ public final class ChangeService {
       return false;
     }
     var before = seen.volume(uuid).map(Volume::sizeBytes);
-    return !before.equals(system.outline().volume(uuid).map(Volume::sizeBytes));
+    return !before.equals(system.basicInventory().volume(uuid).map(Volume::sizeBytes));
   }
 
   private static Plan warned(Plan plan, String reason) {
@@ -363,19 +363,19 @@ public final class ChangeService {
     return plan.warnings().stream().map(warning -> "warning: " + warning);
   }
 
-  private static Outcome unchanged(Plan plan, List<String> effects) {
-    return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), effects, List.of());
+  private static PlanOutcome unchanged(Plan plan, List<String> effects) {
+    return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), effects, List.of());
   }
 
   /// Applies a person's plan. Its steps say what is done, where a run gives a reason.
-  private Outcome applyOrThrow(
+  private PlanOutcome applyOrThrow(
       StorageSystem system,
       Author author,
       Intent intent,
       Plan plan,
       Optional<Inventory> seen,
       Work work)
-      throws StorageFailure {
+      throws StorageSystemException {
     var reason =
         Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
             .collect(Collectors.joining(", ", author.reason() + ": ", ""));
@@ -383,7 +383,7 @@ public final class ChangeService {
       return apply(system, intent, plan, reason, new ChangeFields(plan.change(), seen), work)
           .outcome();
     } catch (EndNotRecorded e) {
-      throw new StorageFailure.Partial(
+      throw new StorageSystemException.PartiallyApplied(
           ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
               + " record this when it starts")
               .formatted(plan.id(), e.getMessage()),
@@ -446,9 +446,9 @@ public final class ChangeService {
     ActionResult result;
     Exception thrown = null;
     try {
-      var outcome = transcript.<Outcome, StorageFailure>during(work::run);
+      var outcome = transcript.<PlanOutcome, StorageSystemException>during(work::run);
       result = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       result = ActionResult.of(failure);
       thrown = failure;
     } catch (RuntimeException bug) {
@@ -480,7 +480,7 @@ public final class ChangeService {
     return result;
   }
 
-  private void recordRefusal(Intent intent, String reason) throws StorageFailure {
+  private void recordRefusal(Intent intent, String reason) throws StorageSystemException {
     try {
       refuse(intent, reason);
     } catch (IOException e) {
@@ -488,18 +488,18 @@ public final class ChangeService {
     }
   }
 
-  private StorageFailure notRecorded(IOException e) {
+  private StorageSystemException notRecorded(IOException e) {
     var refusal = "the change was rejected because it cannot be audited: ";
     var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
     return shortage.isPresent()
-        ? new StorageFailure.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
-        : new StorageFailure.Refused(refusal + e.getMessage());
+        ? new StorageSystemException.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
+        : new StorageSystemException.Refused(refusal + e.getMessage());
   }
 
   /// A call of the driver.
   @FunctionalInterface
   interface Work {
-    Outcome run() throws StorageFailure;
+    PlanOutcome run() throws StorageSystemException;
   }
 
   /// The result of a driver applying or finishing a plan. The driver's exception is kept, so that
@@ -515,14 +515,14 @@ public final class ChangeService {
         return this;
       }
       for (var effect : effects) {
-        outcome = outcome.alsoWith(effect);
+        outcome = outcome.withEffect(effect);
       }
       return new Execution(new ActionResult.Done(outcome, reclaimedBytes), null, commands, took);
     }
 
     /// Returns the outcome, or throws what the driver threw.
-    Outcome outcome() throws StorageFailure {
-      if (thrown instanceof StorageFailure failure) {
+    PlanOutcome outcome() throws StorageSystemException {
+      if (thrown instanceof StorageSystemException failure) {
         throw failure;
       }
       if (thrown instanceof RuntimeException bug) {

@@ -57,7 +57,7 @@ final class ChangeVerbs {
       case Change.RepairPoolMetadata c -> verb("pool.repair", c.pool());
       case Change.SetDiscards c -> verb("pool.set", c.pool());
       case Change.SetErrorIfNoSpace c -> verb("pool.set", c.pool());
-      case Change.SetSelfExtension c -> verb("pool.set", c.pool());
+      case Change.SetAutoExtend c -> verb("pool.set", c.pool());
       case Change.SetPoolOptions c -> verb("pool.set", c.pool());
       case Change.SendPoolMessage c -> verb("pool.message", c.pool());
       case Change.RestoreGroupMetadata c -> verb("pool.restore", c.group());

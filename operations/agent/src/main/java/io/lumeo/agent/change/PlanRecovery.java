@@ -7,8 +7,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -43,48 +43,48 @@ public final class PlanRecovery {
   /// Recovers what it can. The rest is reported as a problem and retried next time.
   ///
   /// @return whether nothing is left
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public boolean settle() throws StorageFailure, IOException {
+  public boolean settle() throws StorageSystemException, IOException {
     return settle(null) != Settled.IN_PART;
   }
 
   /// Recovers using a fresh inventory, if one is given.
   ///
-  /// @throws StorageFailure if the host cannot be queried
+  /// @throws StorageSystemException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public Settled settle(@Nullable Inventory seen) throws StorageFailure, IOException {
+  public Settled settle(@Nullable Inventory seen) throws StorageSystemException, IOException {
     return settleAll(
-        () -> seen == null ? host.system().unfinished() : host.system().unfinished(seen));
+        () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
   }
 
   /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
   /// because the locks that distinguish live from abandoned ones are not in this state.
   ///
-  /// @throws StorageFailure if the host cannot be queried
+  /// @throws StorageSystemException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public void settleAsGuest() throws StorageFailure, IOException {
+  public void settleAsGuest() throws StorageSystemException, IOException {
     var _ = settleAll(this::unfinishedButInspections);
   }
 
-  private List<UnfinishedPlan> unfinishedButInspections() throws StorageFailure {
-    var all = host.system().unfinished();
+  private List<UnfinishedPlan> unfinishedButInspections() throws StorageSystemException {
+    var all = host.system().unfinishedPlans();
     if (all.isEmpty()) {
       return all;
     }
     var removals =
-        host.system().outline().volumes().stream()
-            .filter(volume -> volume.tags().contains(OwnTags.VERIFY))
+        host.system().basicInventory().volumes().stream()
+            .filter(volume -> volume.tags().contains(VolumeTags.VERIFY))
             .<Change>map(clone -> new Change.Purge(clone.uuid()))
             .toList();
     return all.stream().filter(half -> !removals.contains(half.plan().change())).toList();
   }
 
   private interface Search {
-    List<UnfinishedPlan> find() throws StorageFailure;
+    List<UnfinishedPlan> find() throws StorageSystemException;
   }
 
-  private Settled settleAll(Search search) throws StorageFailure, IOException {
+  private Settled settleAll(Search search) throws StorageSystemException, IOException {
     // Checked before and after the search: a plan that began or ended meanwhile is not ours.
     var alive = recorder.underWay();
     var unfinished = search.find();
@@ -127,7 +127,7 @@ public final class PlanRecovery {
     var intent = new Intent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
     var open = openOf(plan, intent);
     var execution =
-        state.changes().execute(system, plan, false, () -> system.finish(half, ProgressMonitor.none()));
+        state.changes().execute(system, plan, false, () -> system.resume(half, ProgressMonitor.none()));
     var words = execution.result().words();
     var isDone = execution.thrown() == null;
     state.changes().announce(plan, !isDone);
@@ -159,7 +159,7 @@ public final class PlanRecovery {
   }
 
   /// Closes changes that the system finished but the agent died before recording.
-  private void close(List<ChangeRecorder.Open> open) throws StorageFailure, IOException {
+  private void close(List<ChangeRecorder.Open> open) throws StorageSystemException, IOException {
     var inventory = host.system().inventory();
     for (var change : open) {
       long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);

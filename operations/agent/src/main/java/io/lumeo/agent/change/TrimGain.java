@@ -2,10 +2,10 @@ package io.lumeo.agent.change;
 
 import io.lumeo.alerts.Quantity;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.util.OptionalLong;
 
 /// Measures the space a trim reclaims, as the volume's usage before minus after. The file system's
@@ -28,26 +28,26 @@ public final class TrimGain {
   private static OptionalLong used(StorageSystem system, String uuid) {
     try {
       return system
-          .outline()
+          .basicInventory()
           .volume(uuid)
           .map(Volume::data)
           .map(use -> OptionalLong.of(use.usedBytes()))
           .orElse(OptionalLong.empty());
-    } catch (StorageFailure | RuntimeException cannotSay) {
+    } catch (StorageSystemException | RuntimeException cannotSay) {
       // Only the gain stays unknown; the trim reports its own errors.
       return OptionalLong.empty();
     }
   }
 
   /// Measures again after the trim, and adds the reclaimed bytes to the result.
-  ActionResult.Done of(Outcome outcome) {
+  ActionResult.Done of(PlanOutcome outcome) {
     var after = before.isEmpty() ? before : used(system, uuid);
     if (after.isEmpty()) {
       return new ActionResult.Done(outcome);
     }
     var bytes = Math.max(0, before.getAsLong() - after.getAsLong());
     return new ActionResult.Done(
-        outcome.alsoWith(Quantity.BYTES.text((double) bytes) + " reclaimed"),
+        outcome.withEffect(Quantity.BYTES.text((double) bytes) + " reclaimed"),
         OptionalLong.of(bytes));
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.agent.forecast;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// or a file system.
 ///
 /// @param series the series of its used bytes
-public record Capacity(SeriesKey series, Full what, Usage usage) {
+public record Capacity(SeriesKey series, Full what, SpaceUsage usage) {
   /// All of an inventory.
   public static List<Capacity> of(Inventory inventory) {
     var all = new ArrayList<Capacity>();
@@ -33,7 +33,7 @@ public record Capacity(SeriesKey series, Full what, Usage usage) {
   }
 
   private static void add(
-      List<Capacity> all, Inventory inventory, String uuid, Full what, @Nullable Usage usage) {
+      List<Capacity> all, Inventory inventory, String uuid, Full what, @Nullable SpaceUsage usage) {
     // A cluster has no size while it waits for its datanodes.
     if (usage != null && usage.sizeBytes() > 0) {
       all.add(new Capacity(new SeriesKey(inventory.system(), uuid, what.used()), what, usage));

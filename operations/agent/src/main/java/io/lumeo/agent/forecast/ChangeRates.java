@@ -4,7 +4,7 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -82,7 +82,7 @@ public final class ChangeRates {
       var created = volume.createdAt();
       var store = volume.data();
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
-          && volume.health().state() != Health.State.INVALID
+          && volume.health().state() != HealthStatus.State.INVALID
           && origin != null
           && created != null
           && store != null

@@ -6,7 +6,7 @@ import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,7 +81,7 @@ public final class Extensions {
         : volume.sizeBytes();
   }
 
-  private static long sizeBytes(@Nullable Usage usage) {
+  private static long sizeBytes(@Nullable SpaceUsage usage) {
     return usage == null ? 0 : usage.sizeBytes();
   }
 

@@ -37,8 +37,8 @@ public record GrowthTerms(List<GrowthSettings> growth) {
 
   /// Whether Lumeo or its system extends a pool, data and metadata, before it is full.
   public boolean isExtended(Inventory inventory, Pool pool) {
-    var itself = pool.selfExtension();
-    return isManaged(of(inventory, pool)) || (itself != null && itself.watched());
+    var itself = pool.autoExtend();
+    return isManaged(of(inventory, pool)) || (itself != null && itself.monitored());
   }
 
   private static boolean isManaged(Optional<GrowthSettings> rule) {
@@ -53,12 +53,12 @@ public record GrowthTerms(List<GrowthSettings> growth) {
     }
     var rule = of(inventory, pool);
     var managed = isManaged(rule);
-    var itself = pool.selfExtension();
+    var itself = pool.autoExtend();
     var cap =
         managed
             ? rule.flatMap(GrowthSettings::maximumBytes).orElse(null)
             : itself == null ? null : itself.maximumBytes();
-    var group = inventory.outermost(pool);
+    var group = inventory.rootPool(pool);
     if (group.uuid().equals(pool.uuid())) {
       // The space under its files is unknown, so only a cap gives a limit.
       return cap == null ? size : Math.max(size, cap);

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 /// @param host its name
 /// @param at when the forecast was made
 /// @param dates when things are full, those first that matter first; none for a pool that [repeats
-///   another][Pool#repeatsAnother]
+///   another][Pool#sharesAllSpace]
 /// @param outlooks of what is used, by series
 /// @param promises the over-provisioning of thin pools, by uuid
 /// @param spaces what thin snapshots hold alone, by uuid, as far as it was read
@@ -124,7 +124,7 @@ public record HostForecast(
     var resources = new ArrayList<Resource>();
     var repeating =
         inventory.pools().stream()
-            .filter(Pool::repeatsAnother)
+            .filter(Pool::sharesAllSpace)
             .map(Pool::uuid)
             .collect(Collectors.toSet());
     for (var capacity : Capacity.of(inventory)) {

@@ -73,7 +73,7 @@ record ReclaimableSpace(Inventory inventory, Map<String, SnapshotSpace> spaces) 
       return volume.data() == null ? 0 : volume.data().sizeBytes();
     }
     var space = spaces.get(volume.uuid());
-    return space == null ? 0 : isOldest ? space.endingBytes() : space.uniqueBytes();
+    return space == null ? 0 : isOldest ? space.oldestFirstBytes() : space.uniqueBytes();
   }
 
   /// The snapshots that draw from a pool, by the volume they are of, oldest first.

@@ -10,8 +10,8 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,7 @@ public record UsageForecast(
   public static List<UsageForecast> of(
       Inventory inventory, HostForecast outlook, List<Rule> rules) {
     var first = FullDate.first(outlook.dates());
-    var usages = new HashMap<SeriesKey, Usage>();
+    var usages = new HashMap<SeriesKey, SpaceUsage>();
     Capacity.of(inventory).forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {
@@ -85,7 +85,7 @@ public record UsageForecast(
   /// The remedies that free or add space, as planned commands or advice.
   ///
   /// @param base an advisor for the inventory that this forecast is based on
-  public List<Remedy> remedies(Advisor base) {
+  public List<Remedy> remedies(RemedyAdvisor base) {
     var problem = WARNED_BY.get(what);
     var advisor =
         problem == null ? base : base.withUsageLimits(Map.of(problem, levels.getFirst().share()));
@@ -94,8 +94,8 @@ public record UsageForecast(
     var volume = inventory.volume(uuid);
     var advice =
         switch (what) {
-          case DATA -> pool.map(it -> it.isThin() ? advisor.makeRoom(it) : advisor.addDevice(it));
-          case DATA_WITH_GROUP -> pool.map(inventory::outermost).map(advisor::addDevice);
+          case DATA -> pool.map(it -> it.isThin() ? advisor.freeSpace(it) : advisor.addDevice(it));
+          case DATA_WITH_GROUP -> pool.map(inventory::rootPool).map(advisor::addDevice);
           case METADATA -> pool.map(advisor::extendMetadata);
           case FILE_SYSTEM -> volume.map(advisor::extendVolume);
           case SNAPSHOT_STORE -> volume.map(advisor::extendStore);

@@ -8,12 +8,12 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.Selector;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
@@ -87,9 +87,9 @@ public final class Cutover {
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageFailure if a precondition fails
+  /// @throws StorageSystemException if a precondition fails
   /// @throws IOException if the audit log cannot be written
-  public void rehearse(boolean mayBeInUse) throws StorageFailure, IOException {
+  public void rehearse(boolean mayBeInUse) throws StorageSystemException, IOException {
     var here = run.here();
     var there = run.there();
     if (migration.isCommitted(here, there)) {
@@ -100,7 +100,7 @@ public final class Cutover {
   }
 
   private void check(Inventory here, CopyTarget there, boolean mayBeInUse)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     run.check(here, there);
     if (!mayBeInUse) {
       checkUnused();
@@ -112,12 +112,12 @@ public final class Cutover {
   /// @param stop stops the writer on the source host
   /// @param patience how long to wait for the writer
   /// @throws Busy if the volume is in use, or was written to before the commit
-  /// @throws StorageFailure.Refused if it was written to afterwards, or the new volume is gone
-  /// @throws StorageFailure.Cancelled if cancelled before the volume is fenced
+  /// @throws StorageSystemException.Refused if it was written to afterwards, or the new volume is gone
+  /// @throws StorageSystemException.Cancelled if cancelled before the volume is fenced
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public Finished finish(Optional<Hook> stop, Duration patience)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     return run.recorded(
         "migration.finish",
         () -> {
@@ -140,7 +140,7 @@ public final class Cutover {
 
   /// Transfers as much as possible while the writer still runs.
   private void stopWriter(Inventory here, Optional<Hook> stop, Duration patience)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     if (isInUse()) {
       stages.accept(Stage.CATCHING_UP);
       var _ = run.catchUp(progress);
@@ -154,7 +154,7 @@ public final class Cutover {
       var hooks = new Hooks(context, ResolvedPolicy.of(migration.policy()), context.now());
       var result = hooks.stop(stop.get());
       if (!result.isGood()) {
-        throw new StorageFailure.CommandFailed(result.words());
+        throw new StorageSystemException.CommandFailed(result.words());
       }
     }
     var time = context.state().time();
@@ -165,7 +165,7 @@ public final class Cutover {
     }
     while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0) {
       if (progress.isCancelled()) {
-        throw new StorageFailure.Cancelled("cancelled while waiting; the volume has not moved");
+        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
       }
       giveWayToCancel();
       time.newWakeup().await(BETWEEN_LOOKS);
@@ -177,25 +177,25 @@ public final class Cutover {
     }
   }
 
-  private void giveWayToCancel() throws StorageFailure {
+  private void giveWayToCancel() throws StorageSystemException {
     if (MigrationLocks.isCancelWaiting(run.context(), migration)) {
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "the migration is being cancelled; the volume has not moved");
     }
   }
 
-  private boolean isInUse() throws StorageFailure {
+  private boolean isInUse() throws StorageSystemException {
     return run.context().system().isInUse(migration.settings().volume());
   }
 
-  private void checkUnused() throws StorageFailure {
+  private void checkUnused() throws StorageSystemException {
     if (isInUse()) {
       var here = run.context().system().inventory();
       var volume = run.volume(here);
       var name = here.nameOf(volume);
       var use =
           Optional.ofNullable(volume.fileSystem())
-              .map(FileSystem::mountPoint)
+              .map(FileSystemInfo::mountPoint)
               .map(place -> "%s is mounted at %s".formatted(name, place))
               .orElse("%s is in use".formatted(name));
       throw new Busy("%s; stop using it, then retry".formatted(use));
@@ -203,7 +203,7 @@ public final class Cutover {
   }
 
   /// Creates the new volume under a temporary name.
-  private Volume draftBehindFence(boolean hasDrafts) throws StorageFailure, IOException {
+  private Volume draftBehindFence(boolean hasDrafts) throws StorageSystemException, IOException {
     try {
       stages.accept(Stage.FENCING);
       var left = hasDrafts ? run.deleteDrafts() : List.<String>of();
@@ -213,7 +213,7 @@ public final class Cutover {
       var old = fence();
       stages.accept(Stage.CARRYING);
       var copied = run.catchUp(progress);
-      carriedBytes = copied.carriedBytes();
+      carriedBytes = copied.transferredBytes();
       stages.accept(Stage.COMPARING);
       var there = run.there();
       var last = lastSnapshot(there, copied.volume());
@@ -221,16 +221,16 @@ public final class Cutover {
       var draft = draft(there, copied.volume(), old, last);
       run.markDeparture();
       return draft;
-    } catch (StorageFailure | IOException | RuntimeException failure) {
+    } catch (StorageSystemException | IOException | RuntimeException failure) {
       unfenceAfter(failure, false);
       throw failure;
     }
   }
 
-  private void commit(Volume draft) throws StorageFailure {
+  private void commit(Volume draft) throws StorageSystemException {
     try {
       run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       if (unfenceAfter(failure, true)) {
         throw failure;
       }
@@ -240,16 +240,16 @@ public final class Cutover {
   /// Takes the fence away, unless the new volume has its name in spite of the failure.
   ///
   /// @return whether it did
-  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageFailure {
+  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageSystemException {
     try {
       if (mayHaveArrived && migration.isCommitted(run.here(), run.settleTarget())) {
         return false;
       }
       run.unfence();
       return true;
-    } catch (StorageFailure stillFenced) {
+    } catch (StorageSystemException stillFenced) {
       failure.addSuppressed(stillFenced);
-      throw new StorageFailure.Partial(
+      throw new StorageSystemException.PartiallyApplied(
           "%s; the volume stays fenced until the migration is finished or cancelled"
               .formatted(failure.getMessage()),
           failure);
@@ -259,7 +259,7 @@ public final class Cutover {
   /// Renames the volume, then checks for clients that opened it before.
   ///
   /// @return the volume as it was before
-  private Volume fence() throws StorageFailure {
+  private Volume fence() throws StorageSystemException {
     var here = run.here();
     var volume = run.volume(here);
     var host = run.context().host();
@@ -272,8 +272,8 @@ public final class Cutover {
   }
 
   /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
-  private Volume lastSnapshot(CopyTarget there, String copy) throws StorageFailure {
-    var copied = there.inventory().volume(copy).flatMap(whole -> OwnTags.copiedIn(whole.tags()));
+  private Volume lastSnapshot(CopyTarget there, String copy) throws StorageSystemException {
+    var copied = there.inventory().volume(copy).flatMap(whole -> VolumeTags.copySourceIn(whole.tags()));
     checkUnused();
     var here = run.here();
     var volume = run.volume(here);
@@ -291,7 +291,7 @@ public final class Cutover {
     return last;
   }
 
-  private boolean differ(Volume snapshot, Volume older) throws StorageFailure {
+  private boolean differ(Volume snapshot, Volume older) throws StorageSystemException {
     return snapshot.sizeBytes() != older.sizeBytes()
         || !run.context().system().delta(snapshot.uuid(), older.uuid()).isEmpty();
   }
@@ -299,7 +299,7 @@ public final class Cutover {
   /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
   /// clone with its origin.
   private Volume draft(CopyTarget there, String copy, Volume old, Volume last)
-      throws StorageFailure {
+      throws StorageSystemException {
     var tags = MigrationRun.tagsOfPeople(old);
     tags.add(migration.tag());
     var clone = new Change.CreateClone(copy, migration.draftName(there), false, tags);
@@ -309,12 +309,12 @@ public final class Cutover {
         there.inventory(),
         draft,
         migration.marked(there.inventory(), draft.pool(), migration.settings().name() + "-first-"),
-        new TreeSet<>(List.of(migration.tag(), OwnTags.sameAs(last.uuid()))));
+        new TreeSet<>(List.of(migration.tag(), VolumeTags.sameAs(last.uuid()))));
     return draft;
   }
 
   /// Runs the idempotent steps after the commit.
-  private Finished conclude() throws StorageFailure {
+  private Finished conclude() throws StorageSystemException {
     stages.accept(Stage.CONFIRMING);
     run.activate(arrived(run.there()));
     var here = run.here();
@@ -348,8 +348,8 @@ public final class Cutover {
   }
 
   /// The new volume may have been in use for days, if a finish was killed.
-  private StorageFailure writtenAfterCommit(String old) throws StorageFailure {
-    return new StorageFailure.Refused(
+  private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
+    return new StorageSystemException.Refused(
         ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"
             + " cancel the migration, which keeps both volumes")
             .formatted(
@@ -362,13 +362,13 @@ public final class Cutover {
                         + " deleting either"));
   }
 
-  private boolean isNewUntouched() throws StorageFailure {
+  private boolean isNewUntouched() throws StorageSystemException {
     var there = run.there();
     var volume = arrived(there);
     var system = run.target().system();
     var first =
         there.inventory().snapshotsOf(volume.uuid()).stream()
-            .filter(one -> OwnTags.sameAsIn(one.tags()).isPresent())
+            .filter(one -> VolumeTags.sameAsIn(one.tags()).isPresent())
             .findFirst();
     if (first.isEmpty() || system.isInUse(volume.uuid())) {
       return false;
@@ -382,11 +382,11 @@ public final class Cutover {
     }
   }
 
-  private Volume arrived(CopyTarget there) throws StorageFailure {
+  private Volume arrived(CopyTarget there) throws StorageSystemException {
     return migration
         .arrivedIn(there)
         .orElseThrow(() ->
-            new StorageFailure.Refused(
+            new StorageSystemException.Refused(
                 ("%s; the old volume may be out of date, so it is not transferred again;"
                     + " cancel the migration, which keeps it")
                     .formatted(run.goneSince())));

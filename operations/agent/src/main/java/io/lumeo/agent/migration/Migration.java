@@ -10,11 +10,11 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.Selector;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -52,15 +52,15 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
 
   /// Checks that a volume is not the target of an unfinished migration.
   ///
-  /// @throws StorageFailure if it is
+  /// @throws StorageSystemException if it is
   public static void checkArrivalFinished(Configuration configuration, Volume volume)
-      throws StorageFailure {
+      throws StorageSystemException {
     for (var bringing : allOf(configuration)) {
       if (volume.tags().contains(bringing.tag())) {
         var host = bringing.sourceHost(configuration);
         var system =
-            host.location().selectingDirectory().map(Address::systemOf).orElse(host.name());
-        throw new StorageFailure.Refused(
+            host.location().selectingDirectory().map(StorageAddress::systemOf).orElse(host.name());
+        throw new StorageSystemException.Refused(
             "the migration that brought %s here is not finished".formatted(volume.name()),
             RemedyAction.FINISH_MIGRATION
                 .of(system + ":" + bringing.id())
@@ -131,7 +131,7 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
 
   /// The volume that moves, unless it was deleted.
   public Optional<Volume> volumeIn(Inventory here) {
-    return here.volume(settings.volume()).filter(volume -> !OwnTags.isInTrash(volume.tags()));
+    return here.volume(settings.volume()).filter(volume -> !VolumeTags.isInTrash(volume.tags()));
   }
 
   /// The tag of the new volume, and of the snapshot that each side keeps.
@@ -188,11 +188,11 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
         .filter(volume ->
             volume.tags().contains(tag())
                 && !volume.isSnapshot()
-                && !OwnTags.isInTrash(volume.tags()));
+                && !VolumeTags.isInTrash(volume.tags()));
   }
 
   /// A valid name that ends with the mark.
   String marked(Inventory inventory, String pool, String stem) {
-    return inventory.snapshotNames(pool).safe(stem + mark(id()));
+    return inventory.snapshotNames(pool).sanitize(stem + mark(id()));
   }
 }

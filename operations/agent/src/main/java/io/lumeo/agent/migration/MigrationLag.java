@@ -5,7 +5,7 @@ import io.lumeo.agent.runs.CopyBacklog;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Set;
@@ -22,10 +22,10 @@ public record MigrationLag(
 
   /// Measures the lag without changing anything.
   ///
-  /// @throws StorageFailure if a host cannot be queried
+  /// @throws StorageSystemException if a host cannot be queried
   public static MigrationLag of(Migration migration, HostSetup source, HostSetup target)
-      throws StorageFailure {
-    var here = source.system().outline();
+      throws StorageSystemException {
+    var here = source.system().basicInventory();
     var there = CopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());
     var newest =
@@ -43,6 +43,6 @@ public record MigrationLag(
             .orElse(null),
         newest.isEmpty()
             ? null
-            : copier.propose(newest.get().uuid(), there.pool().uuid()).delta().bytes());
+            : copier.preview(newest.get().uuid(), there.pool().uuid()).delta().bytes());
   }
 }

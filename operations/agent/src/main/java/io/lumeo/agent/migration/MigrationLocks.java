@@ -3,8 +3,8 @@ package io.lumeo.agent.migration;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -21,12 +21,12 @@ public final class MigrationLocks implements AutoCloseable {
   /// When a run that found its lock taken tries again.
   public static final Duration RETRY = Duration.ofMinutes(1);
 
-  private final ChangeLocks locks;
-  private final Deque<ChangeLocks.Held> held = new ArrayDeque<>();
+  private final PoolLockManager locks;
+  private final Deque<PoolLockManager.HeldLock> held = new ArrayDeque<>();
 
   /// Holds none yet.
   MigrationLocks(Configuration configuration) {
-    this.locks = new ChangeLocks(configuration.state());
+    this.locks = new PoolLockManager(configuration.state());
   }
 
   static String ofSnapshots(Migration migration) {
@@ -42,7 +42,7 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Whether a cancel is waiting for the other locks.
-  static boolean isCancelWaiting(RunContext context, Migration migration) throws StorageFailure {
+  static boolean isCancelWaiting(RunContext context, Migration migration) throws StorageSystemException {
     try (var look = new MigrationLocks(context.configuration())) {
       return !look.add(ofCancelling(migration));
     }
@@ -57,9 +57,9 @@ public final class MigrationLocks implements AutoCloseable {
   /// one.
   ///
   /// @return empty if the run must be skipped
-  /// @throws StorageFailure if the lock file cannot be used
+  /// @throws StorageSystemException if the lock file cannot be used
   public static Optional<MigrationLocks> forRun(RunContext context, ResolvedPolicy policy)
-      throws StorageFailure {
+      throws StorageSystemException {
     var own = Migration.of(policy.settings());
     if (own.isPresent() && own.get().source().host().matches(context.name())) {
       return take(context, own.get(), ofSnapshots(own.get()));
@@ -74,12 +74,12 @@ public final class MigrationLocks implements AutoCloseable {
 
   /// Acquires the lock for a manual run.
   ///
-  /// @throws StorageFailure if the lock is held or its file cannot be used
+  /// @throws StorageSystemException if the lock is held or its file cannot be used
   public static MigrationLocks forRunByHand(RunContext context, ResolvedPolicy policy)
-      throws StorageFailure {
+      throws StorageSystemException {
     return forRun(context, policy)
         .orElseThrow(() ->
-            new StorageFailure.Busy(
+            new StorageSystemException.Busy(
                 "the migration of policy '%s' is locked by another operation; try again later"
                     .formatted(policy.id())));
   }
@@ -87,9 +87,9 @@ public final class MigrationLocks implements AutoCloseable {
   /// Tries to acquire one lock for a run, which may have been planned before the migration ended.
   ///
   /// @return empty if the lock is held or the migration has ended
-  /// @throws StorageFailure if the lock file cannot be used
+  /// @throws StorageSystemException if the lock file cannot be used
   public static Optional<MigrationLocks> take(RunContext context, Migration migration, String name)
-      throws StorageFailure {
+      throws StorageSystemException {
     var taken = new MigrationLocks(context.configuration());
     if (!taken.add(name)) {
       return Optional.empty();
@@ -104,22 +104,22 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Takes one more, if it is free.
-  boolean add(String name) throws StorageFailure {
-    var lock = locks.takeIfFree(name, name);
+  boolean add(String name) throws StorageSystemException {
+    var lock = locks.tryAcquire(name, name);
     lock.ifPresent(held::push);
     return lock.isPresent();
   }
 
   /// Deletes the files of a migration that has ended.
-  void forget(Migration ended) throws StorageFailure {
+  void forget(Migration ended) throws StorageSystemException {
     for (var name : all(ended)) {
-      locks.forget(name);
+      locks.delete(name);
     }
-    locks.forget(ofCancelling(ended));
+    locks.delete(ofCancelling(ended));
   }
 
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     if (!held.isEmpty()) {
       try {
         held.pop().close();

@@ -15,16 +15,16 @@ import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.Copied;
+import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -52,24 +52,24 @@ public record MigrationRun(
 
   /// Checks that the migration can finish, without changing anything.
   ///
-  /// @throws StorageFailure if it cannot
+  /// @throws StorageSystemException if it cannot
   /// @throws IOException if the audit log cannot be written
-  public void check() throws StorageFailure, IOException {
+  public void check() throws StorageSystemException, IOException {
     check(here(), there());
   }
 
-  void check(Inventory here, CopyTarget there) throws StorageFailure, IOException {
+  void check(Inventory here, CopyTarget there) throws StorageSystemException, IOException {
     CopyRun.checkWithinReach(context.host());
     CopyRun.checkWithinReach(target);
     var volume = volume(here);
     if (volume.kind() != Volume.Kind.THIN) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "%s is not thin, so its changed blocks cannot be tracked; copy its files instead"
               .formatted(here.nameOf(volume)));
     }
     var first = migration.source().name().text();
     if (!volume.name().equals(first) && !migration.isFenced(here, volume)) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "%s was renamed during its migration; rename it back to %s"
               .formatted(here.nameOf(volume), first));
     }
@@ -89,58 +89,58 @@ public record MigrationRun(
   }
 
   static void checkElsewhere(Inventory here, Volume volume, CopyTarget there)
-      throws StorageFailure.Refused {
+      throws StorageSystemException.Refused {
     if (volume.pool().equals(there.pool().uuid())) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "%s is already in that pool; choose another pool".formatted(here.nameOf(volume)));
     }
   }
 
   /// Takes a snapshot, as a run of the policy does.
   ///
-  /// @throws StorageFailure if the snapshot cannot be created
-  public Volume snapshot() throws StorageFailure {
+  /// @throws StorageSystemException if the snapshot cannot be created
+  public Volume snapshot() throws StorageSystemException {
     return snapshot(here());
   }
 
-  Volume snapshot(Inventory here) throws StorageFailure {
+  Volume snapshot(Inventory here) throws StorageSystemException {
     var volume = volume(here);
     var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
-    tags.remove(OwnTags.MANAGED); // the system adds it
+    tags.remove(VolumeTags.MANAGED); // the system adds it
     return snapshot(context.host(), here, volume, here.snapshotName(volume, context.now()), tags);
   }
 
   /// Resumes any interrupted copy, then takes a snapshot and transfers it.
   ///
   /// @return the last copy, with the total bytes transferred
-  /// @throws StorageFailure if a snapshot or transfer fails
+  /// @throws StorageSystemException if a snapshot or transfer fails
   /// @throws IOException if the audit log cannot be written
-  public Copied catchUp(ProgressMonitor progress) throws StorageFailure, IOException {
+  public CopyResult catchUp(ProgressMonitor progress) throws StorageSystemException, IOException {
     long resumed = 0;
     var here = here();
     var there = there();
     var begun = CopyBacklog.begun(there);
     for (var snapshot : snapshots(here)) {
       if (begun.contains(snapshot.uuid())) {
-        resumed += carry(snapshot, here, there, progress).carriedBytes();
+        resumed += carry(snapshot, here, there, progress).transferredBytes();
         here = here();
         there = there();
       }
     }
     var last = carry(snapshot(here), here, there, progress);
-    return new Copied(
+    return new CopyResult(
         last.volume(),
         last.name(),
-        resumed + last.carriedBytes(),
+        resumed + last.transferredBytes(),
         last.base(),
         last.unchanged(),
         last.warnings());
   }
 
   /// The inventories only supply names; the copier reads its own.
-  private Copied carry(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+  private CopyResult carry(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
+      throws StorageSystemException, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
     var job =
@@ -159,10 +159,10 @@ public record MigrationRun(
   /// copies. A new volume that may be in use stays, and so does the fence then.
   ///
   /// @return what stays behind, in sentences
-  /// @throws StorageFailure if a step fails, or the volume is fenced and the target is unreachable
+  /// @throws StorageSystemException if a step fails, or the volume is fenced and the target is unreachable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public List<String> cancel() throws StorageFailure, IOException, InterruptedException {
+  public List<String> cancel() throws StorageSystemException, IOException, InterruptedException {
     return recorded(
         "migration.cancel",
         () -> {
@@ -171,7 +171,7 @@ public record MigrationRun(
           CopyTarget there;
           try {
             there = settleTarget();
-          } catch (StorageFailure failure) {
+          } catch (StorageSystemException failure) {
             return cancelWithoutTarget(fenced, failure);
           }
           var left = new ArrayList<String>();
@@ -197,10 +197,10 @@ public record MigrationRun(
         });
   }
 
-  private List<String> cancelWithoutTarget(Optional<Volume> fenced, StorageFailure failure)
-      throws StorageFailure {
+  private List<String> cancelWithoutTarget(Optional<Volume> fenced, StorageSystemException failure)
+      throws StorageSystemException {
     if (fenced.isPresent()) {
-      throw new StorageFailure.Unreachable(
+      throw new StorageSystemException.Unreachable(
           "%s; the new volume may be in use there. If it is not, rename %s and cancel again"
               .formatted(failure.getMessage(), fenced.get().name()),
           failure);
@@ -223,11 +223,11 @@ public record MigrationRun(
         .formatted(migration.source().name(), migration.destination());
   }
 
-  Inventory here() throws StorageFailure {
-    return context.system().outline();
+  Inventory here() throws StorageSystemException {
+    return context.system().basicInventory();
   }
 
-  CopyTarget there() throws StorageFailure {
+  CopyTarget there() throws StorageSystemException {
     return CopyTarget.on(target, migration.copies().pool());
   }
 
@@ -248,14 +248,14 @@ public record MigrationRun(
 
   static SortedSet<String> tagsOfPeople(Volume volume) {
     return volume.tags().stream()
-        .filter(tag -> !OwnTags.isRecord(tag))
+        .filter(tag -> !VolumeTags.isInternal(tag))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /// Takes a read-only snapshot under the wanted name, or a similar one.
   Volume snapshot(
       HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
-      throws StorageFailure {
+      throws StorageSystemException {
     var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
         new Change.CreateSnapshot(
@@ -264,41 +264,41 @@ public record MigrationRun(
   }
 
   /// Applies a change and returns the volume that it created from the one with UUID `from`.
-  Volume make(HostSetup host, Change change, String from) throws StorageFailure {
-    var touched = copyRun().applier().complete(host.system(), change).volumes();
-    return host.system().outline().volumes().stream()
+  Volume make(HostSetup host, Change change, String from) throws StorageSystemException {
+    var touched = copyRun().applier().applyOrThrow(host.system(), change).volumes();
+    return host.system().basicInventory().volumes().stream()
         .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
         .findFirst()
         .orElseThrow(
             () -> new NotFound("the new volume on %s no longer exists; try again".formatted(host.name())));
   }
 
-  void apply(HostSetup host, Change change) throws StorageFailure {
-    copyRun().applier().complete(host.system(), change);
+  void apply(HostSetup host, Change change) throws StorageSystemException {
+    copyRun().applier().applyOrThrow(host.system(), change);
   }
 
   /// Applies a change, unless the system does not support it.
-  void applyIfSupported(HostSetup host, Change change) throws StorageFailure {
+  void applyIfSupported(HostSetup host, Change change) throws StorageSystemException {
     try {
       apply(host, change);
-    } catch (StorageFailure.Unsupported _) {
+    } catch (StorageSystemException.Unsupported _) {
       // Its volumes have no such state.
     }
   }
 
   /// Makes the new volume usable, also after a boot.
-  void activate(Volume arrived) throws StorageFailure {
+  void activate(Volume arrived) throws StorageSystemException {
     applyIfSupported(target, new Change.Activate(arrived.uuid(), true));
-    applyIfSupported(target, new Change.Maintain(arrived.uuid(), Change.Maintenance.AUTOACTIVATE));
+    applyIfSupported(target, new Change.Maintain(arrived.uuid(), Change.MaintenanceTask.AUTOACTIVATE));
   }
 
   /// Ends the plans of a killed finish. An agent would do so later, and fence a volume that is in
   /// use again, or give a stale draft its name.
   ///
   /// @return the host afterwards
-  Inventory settle(HostSetup host) throws StorageFailure {
-    var seen = host.system().outline();
-    for (var half : host.system().unfinished(seen)) {
+  Inventory settle(HostSetup host) throws StorageSystemException {
+    var seen = host.system().basicInventory();
+    for (var half : host.system().unfinishedPlans(seen)) {
       var inventory = seen;
       Predicate<String> isOwn =
           uuid ->
@@ -320,23 +320,23 @@ public record MigrationRun(
           };
       if (isOfFinish) {
         changes.finish(host.system(), author, half, ProgressMonitor.none());
-        seen = host.system().outline();
+        seen = host.system().basicInventory();
       }
     }
     return seen;
   }
 
-  CopyTarget settleTarget() throws StorageFailure {
+  CopyTarget settleTarget() throws StorageSystemException {
     return CopyTarget.in(target, settle(target), migration.copies().pool());
   }
 
   /// Gives the old volume the [tag][Migration#departureTag] that precedes the commit.
-  void markDeparture() throws StorageFailure {
+  void markDeparture() throws StorageSystemException {
     var tag = new TreeSet<>(List.of(migration.departureTag()));
     apply(context.host(), new Change.SetTags(migration.settings().volume(), tag, new TreeSet<>()));
   }
 
-  private void unmarkDeparture(Inventory here) throws StorageFailure {
+  private void unmarkDeparture(Inventory here) throws StorageSystemException {
     if (migration.isDeparting(here)) {
       var tag = new TreeSet<>(List.of(migration.departureTag()));
       apply(
@@ -345,7 +345,7 @@ public record MigrationRun(
   }
 
   /// The name comes last, so that an interruption leaves it fenced.
-  void unfence() throws StorageFailure {
+  void unfence() throws StorageSystemException {
     var here = here();
     unmarkDeparture(here);
     var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
@@ -359,7 +359,7 @@ public record MigrationRun(
   /// Deletes what a finish has made that did not come to give the new volume its name.
   ///
   /// @return what stays, in sentences
-  List<String> deleteDrafts() throws StorageFailure {
+  List<String> deleteDrafts() throws StorageSystemException {
     var here = here();
     unmarkDeparture(here);
     var there = there();
@@ -374,7 +374,7 @@ public record MigrationRun(
   /// Deletes what the policy has made on both sides.
   ///
   /// @return what stays, in sentences
-  List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageFailure {
+  List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageSystemException {
     var left =
         new ArrayList<>(
             delete(target, there.inventory(), one -> isOf(migration.copies().id(), one)));
@@ -386,18 +386,18 @@ public record MigrationRun(
     var run = SnapshotTags.run(volume.tags());
     return run != null
         && run.policy().equals(policy)
-        && (volume.isSnapshot() || OwnTags.isArriving(volume.tags()));
+        && (volume.isSnapshot() || VolumeTags.isIncompleteCopy(volume.tags()));
   }
 
-  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageFailure {
-    return delete(host, host.system().outline(), unwanted);
+  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageSystemException {
+    return delete(host, host.system().basicInventory(), unwanted);
   }
 
   /// Deletes newest first, since each may depend on the previous one. Volumes that are in use or
   /// have other holds are kept.
   private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted)
-      throws StorageFailure {
-    var hold = new TreeSet<>(List.of(OwnTags.hold(migration.copies().id())));
+      throws StorageSystemException {
+    var hold = new TreeSet<>(List.of(VolumeTags.hold(migration.copies().id())));
     var left = new ArrayList<String>();
     var volumes =
         seen.volumes().stream()
@@ -411,10 +411,10 @@ public record MigrationRun(
         }
         if (SnapshotTags.isModified(volume)) {
           apply(host, RetentionRun.release(volume));
-          throw new StorageFailure.Refused("it was renamed or made writable");
+          throw new StorageSystemException.Refused("it was renamed or made writable");
         }
         apply(host, new Change.Delete(volume.uuid()));
-      } catch (StorageFailure.Refused | StorageFailure.Busy kept) {
+      } catch (StorageSystemException.Refused | StorageSystemException.Busy kept) {
         left.add("%s stays on %s: %s".formatted(volume.name(), host.name(), kept.getMessage()));
       } catch (NotFound _) {
         // The agent has emptied the trash meanwhile.
@@ -430,12 +430,12 @@ public record MigrationRun(
   /// Work on a migration.
   @FunctionalInterface
   interface Work<T> {
-    T run() throws StorageFailure, IOException, InterruptedException;
+    T run() throws StorageSystemException, IOException, InterruptedException;
   }
 
   /// Runs it between an intent and an outcome in the audit record.
   <T> T recorded(String verb, Work<T> work)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var recorder = context.state().recorder();
     var targets = List.of(migration.settings().volume());
     var intent =
@@ -446,9 +446,9 @@ public record MigrationRun(
     T done;
     try {
       done = work.run();
-    } catch (StorageFailure | IOException | InterruptedException | RuntimeException e) {
+    } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
       var result =
-          e instanceof StorageFailure failure
+          e instanceof StorageSystemException failure
               ? ActionResult.notBegun(failure).auditResult()
               : AuditResult.FAILED;
       pending.end(List.of(recorder.line(intent, result, reason + "; " + e.getMessage())));

@@ -17,10 +17,10 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.copies.SectorSizes;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -51,33 +51,33 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
     /// Edits the current configuration and waits until a running agent has loaded it.
     ///
     /// @param verb for the history: `add`
-    /// @throws StorageFailure if the edit is rejected
+    /// @throws StorageSystemException if the edit is rejected
     /// @throws IOException if the configuration or state cannot be accessed
-    void edit(String verb, String policy, Edit edit) throws StorageFailure, IOException;
+    void edit(String verb, String policy, Edit edit) throws StorageSystemException, IOException;
 
     /// Checks that [#edit] could write these files.
     ///
-    /// @throws StorageFailure if it could not
+    /// @throws StorageSystemException if it could not
     /// @throws IOException if the configuration or state cannot be accessed
-    void checkWritable(List<SourceText> sources) throws StorageFailure, IOException;
+    void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException;
 
     /// Opens a host without contacting it.
     ///
-    /// @throws StorageFailure if the host cannot be opened
+    /// @throws StorageSystemException if the host cannot be opened
     /// @throws IOException if the configuration or state cannot be accessed
     HostSetup open(Configuration configuration, HostSettings host)
-        throws StorageFailure, IOException;
+        throws StorageSystemException, IOException;
 
     /// The owner's guards of both hosts.
     AdmissionCheck guards(Sides sides);
 
     /// Runs audited work in the context of the source host.
     ///
-    /// @throws StorageFailure if the work fails
+    /// @throws StorageSystemException if the work fails
     /// @throws IOException if the configuration or state cannot be accessed
     /// @throws InterruptedException if the thread is interrupted
     <T> T within(Sides sides, Work<RunContext, T> work)
-        throws StorageFailure, IOException, InterruptedException;
+        throws StorageSystemException, IOException, InterruptedException;
 
     /// Called when waiting for a lock starts.
     default void waiting() {}
@@ -88,8 +88,8 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   public interface Edit {
     /// Returns the edited files.
     ///
-    /// @throws StorageFailure if the edit is invalid
-    List<SourceText> of(PolicyEditor editor) throws StorageFailure;
+    /// @throws StorageSystemException if the edit is invalid
+    List<SourceText> of(PolicyEditor editor) throws StorageSystemException;
   }
 
   /// Work with something that is open meanwhile.
@@ -97,10 +97,10 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   public interface Work<S, T> {
     /// Runs the work.
     ///
-    /// @throws StorageFailure if a storage operation fails
+    /// @throws StorageSystemException if a storage operation fails
     /// @throws IOException if the configuration or state cannot be accessed
     /// @throws InterruptedException if the thread is interrupted
-    T with(S open) throws StorageFailure, IOException, InterruptedException;
+    T with(S open) throws StorageSystemException, IOException, InterruptedException;
   }
 
   /// A migration with its two hosts.
@@ -108,10 +108,10 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
       Configuration configuration, Migration migration, HostSetup source, HostSetup target) {
     /// Opens both hosts without contacting them.
     ///
-    /// @throws StorageFailure if a host is unknown or cannot be opened
+    /// @throws StorageSystemException if a host is unknown or cannot be opened
     /// @throws IOException if the configuration or state cannot be accessed
     public static Sides of(Site site, Configuration configuration, Migration migration)
-        throws StorageFailure, IOException {
+        throws StorageSystemException, IOException {
       var from = migration.sourceHost(configuration);
       var to = migration.targetHost(configuration);
       var source = site.open(configuration, from);
@@ -124,8 +124,8 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
 
     /// Reads the status from both hosts.
     ///
-    /// @throws StorageFailure if a host cannot be queried
-    public MigrationStatus status() throws StorageFailure {
+    /// @throws StorageSystemException if a host cannot be queried
+    public MigrationStatus status() throws StorageSystemException {
       return MigrationStatus.of(migration, MigrationLag.of(migration, source, target));
     }
   }
@@ -144,14 +144,14 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   /// Validates a new migration without changing anything.
   ///
   /// @param names the resolver of the source host, under its configured name
-  /// @throws StorageFailure if the migration could not finish
+  /// @throws StorageSystemException if the migration could not finish
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public Proposal propose(
-      NameResolver names, String volume, Target target, String schedule, RandomGenerator random)
-      throws StorageFailure, IOException, InterruptedException {
+      VolumeNameResolver names, String volume, Target target, String schedule, RandomGenerator random)
+      throws StorageSystemException, IOException, InterruptedException {
     var editor = site.editor();
-    var moving = IncompleteCopies.check(names.volume(volume));
+    var moving = IncompleteCopyValidator.check(names.volume(volume));
     Migration.checkArrivalFinished(editor.configuration(), moving);
     var id = Migration.newId(moving.name(), random);
     var unlisted = target.address().map(_ -> Migration.ownHost(id, target.host()));
@@ -176,38 +176,38 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
         });
   }
 
-  private static Configuration read(List<SourceText> sources) throws StorageFailure {
+  private static Configuration read(List<SourceText> sources) throws StorageSystemException {
     return switch (new ConfigurationReader().read(sources)) {
       case ReadResult.Valid(var configuration) -> configuration;
       case ReadResult.Refused(var mistakes) ->
-          throw new StorageFailure.InvalidArgument(
+          throw new StorageSystemException.InvalidArgument(
               "invalid configuration: %s".formatted(mistakes.getFirst()));
     };
   }
 
   /// Checks that the policy can be added to the configuration.
   ///
-  /// @throws StorageFailure if it cannot
+  /// @throws StorageSystemException if it cannot
   /// @throws IOException if the configuration or state cannot be accessed
-  public void checkAddable(Proposal proposal) throws StorageFailure, IOException {
+  public void checkAddable(Proposal proposal) throws StorageSystemException, IOException {
     site.checkWritable(proposal.addition().of(site.editor()));
   }
 
   /// Adds the migration's policy to the configuration.
   ///
-  /// @throws StorageFailure if the edit is rejected
+  /// @throws StorageSystemException if the edit is rejected
   /// @throws IOException if the configuration or state cannot be accessed
-  public Sides start(Proposal proposal) throws StorageFailure, IOException {
+  public Sides start(Proposal proposal) throws StorageSystemException, IOException {
     site.edit("add", proposal.sides().migration().id(), proposal.addition());
     return proposal.sides();
   }
 
   /// Takes a snapshot for the agent to transfer.
   ///
-  /// @throws StorageFailure if the snapshot cannot be created
+  /// @throws StorageSystemException if the snapshot cannot be created
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public void snapshot(Sides sides) throws StorageFailure, IOException, InterruptedException {
+  public void snapshot(Sides sides) throws StorageSystemException, IOException, InterruptedException {
     try (var _ = lock(sides, List.of(MigrationLocks.ofSnapshots(sides.migration())))) {
       var _ = run(sides, MigrationRun::snapshot);
     }
@@ -216,23 +216,23 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   /// Takes a snapshot and transfers it.
   ///
   /// @return the bytes transferred
-  /// @throws StorageFailure if the snapshot or transfer fails
+  /// @throws StorageSystemException if the snapshot or transfer fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public long catchUp(Sides sides) throws StorageFailure, IOException, InterruptedException {
+  public long catchUp(Sides sides) throws StorageSystemException, IOException, InterruptedException {
     try (var _ = lock(sides, MigrationLocks.all(sides.migration()))) {
-      return run(sides, run -> run.catchUp(progress)).carriedBytes();
+      return run(sides, run -> run.catchUp(progress)).transferredBytes();
     }
   }
 
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageFailure if a precondition fails
+  /// @throws StorageSystemException if a precondition fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public void rehearse(Sides sides, boolean mayBeInUse)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     checkRemovable(sides.migration());
     run(
         sides,
@@ -245,12 +245,12 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   /// Moves the volume permanently with [Cutover#finish], and removes the policy.
   ///
   /// @param stages receives each stage as it starts
-  /// @throws StorageFailure.Partial with the new address, if only the removal failed
+  /// @throws StorageSystemException.PartiallyApplied with the new address, if only the removal failed
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public MovedVolume finish(
       Sides sides, Optional<Hook> stop, Duration patience, Consumer<Cutover.Stage> stages)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     try (var locks = lock(sides, MigrationLocks.all(sides.migration()))) {
       checkRemovable(sides.migration());
       var moved =
@@ -258,8 +258,8 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
               sides, run(sides, run -> new Cutover(run, progress, stages).finish(stop, patience)));
       try {
         remove(sides.migration(), locks);
-      } catch (StorageFailure | IOException failure) {
-        throw new StorageFailure.Partial(
+      } catch (StorageSystemException | IOException failure) {
+        throw new StorageSystemException.PartiallyApplied(
             ("the volume has moved to %s, but its policy could not be removed: %s; then"
                 + " finish again")
                 .formatted(moved.volume(), failure.getMessage()),
@@ -273,10 +273,10 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   /// not fenced the volume yet aborts.
   ///
   /// @return messages about objects that remain
-  /// @throws StorageFailure if the cleanup or removal fails
+  /// @throws StorageSystemException if the cleanup or removal fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public List<String> cancel(Sides sides) throws StorageFailure, IOException, InterruptedException {
+  public List<String> cancel(Sides sides) throws StorageSystemException, IOException, InterruptedException {
     var migration = sides.migration();
     try (var _ = lock(sides, List.of(MigrationLocks.ofCancelling(migration)))) {
       checkRemovable(migration);
@@ -294,21 +294,21 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
 
   /// Checks that the policy can be removed from the configuration.
   ///
-  /// @throws StorageFailure if it cannot
+  /// @throws StorageSystemException if it cannot
   /// @throws IOException if the configuration or state cannot be accessed
-  public void checkRemovable(Migration migration) throws StorageFailure, IOException {
+  public void checkRemovable(Migration migration) throws StorageSystemException, IOException {
     site.checkWritable(site.editor().without(migration.id()));
   }
 
   private void remove(Migration migration, MigrationLocks locks)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     site.edit("remove", migration.id(), editor -> editor.without(migration.id()));
     locks.forget(migration);
   }
 
-  /// @throws StorageFailure.NotFound if the previous lock holder ended the migration
+  /// @throws StorageSystemException.NotFound if the previous lock holder ended the migration
   private MigrationLocks lock(Sides sides, List<String> names)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var locks = new MigrationLocks(sides.configuration());
     try {
       for (var name : names) {
@@ -318,18 +318,18 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
       }
       var _ = Migration.withId(site.editor().configuration(), sides.migration().id());
       return locks;
-    } catch (StorageFailure | IOException | InterruptedException | RuntimeException e) {
+    } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
       locks.close();
       throw e;
     }
   }
 
   private void await(MigrationLocks locks, String name)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     site.waiting();
     while (!locks.add(name)) {
       if (progress.isCancelled()) {
-        throw new StorageFailure.Cancelled("cancelled while waiting; the volume has not moved");
+        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
       }
       time.newWakeup().await(BETWEEN_LOOKS);
     }
@@ -338,7 +338,7 @@ public record Migrator(Site site, Author author, TimeSource time, ProgressMonito
   /// The owner's limits judge the new volume beforehand, never halfway; what is mounted is not
   /// renamed.
   private <T> T run(Sides sides, Work<MigrationRun, T> work)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     AdmissionCheck guards =
         (system, change) ->
             change instanceof Change.CreateVolume || change instanceof Change.Rename

@@ -1,11 +1,11 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,19 +48,19 @@ public record MovedVolume(
         finished.old().map(old -> address(here, old)).orElse(null),
         migration.settings().volume(),
         finished.lastSnapshot().map(last -> address(here, last)).orElse(null),
-        finished.old().filter(old -> old.can(Capability.TRASH)).isPresent(),
+        finished.old().filter(old -> old.supports(StorageCapability.TRASH)).isPresent(),
         finished.carriedBytes(),
         notes);
   }
 
   /// A host's directory, if it has one, is understood in any configuration.
-  private static NameResolver names(HostSetup host, Inventory seen, String name) {
+  private static VolumeNameResolver names(HostSetup host, Inventory seen, String name) {
     var system =
-        host.settings().location().selectingDirectory().map(Address::systemOf).orElse(name);
-    return new NameResolver(seen, system);
+        host.settings().location().selectingDirectory().map(StorageAddress::systemOf).orElse(name);
+    return new VolumeNameResolver(seen, system);
   }
 
-  private static String address(NameResolver names, Volume volume) {
+  private static String address(VolumeNameResolver names, Volume volume) {
     return names.address(volume).toString();
   }
 }

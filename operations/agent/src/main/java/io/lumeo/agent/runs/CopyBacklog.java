@@ -6,7 +6,7 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotSelector;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,15 +65,15 @@ public record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   /// The UUIDs of the snapshots that have a complete copy.
   static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
-        .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
+        .flatMap(copy -> VolumeTags.copySourceIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
 
   /// The UUIDs of the snapshots that have a partial copy.
   public static Set<String> begun(CopyTarget there) {
     return there.inventory().volumes().stream()
-        .filter(copy -> copy.pool().equals(there.pool().uuid()) && OwnTags.isArriving(copy.tags()))
-        .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
+        .filter(copy -> copy.pool().equals(there.pool().uuid()) && VolumeTags.isIncompleteCopy(copy.tags()))
+        .flatMap(copy -> VolumeTags.copySourceIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
 
@@ -82,7 +82,7 @@ public record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         .filter(copy ->
             copy.pool().equals(there.pool().uuid())
                 && copy.readOnly()
-                && OwnTags.copiedIn(copy.tags()).isPresent());
+                && VolumeTags.copySourceIn(copy.tags()).isPresent());
   }
 
   /// The snapshots of a policy's runs.

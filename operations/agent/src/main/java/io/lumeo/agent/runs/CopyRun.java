@@ -9,18 +9,18 @@ import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.CopyComparer;
-import io.lumeo.copies.CopyProposal;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyComparer;
+import io.lumeo.copies.CopyPreview;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedSet;
@@ -38,7 +38,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   /// A requested copy.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
-  public record Job(HostSetup from, String name, CopyTarget to, CopyRequest request) {
+  public record Job(HostSetup from, String name, CopyTarget to, SnapshotCopyRequest request) {
 
     /// A copy of a snapshot.
     ///
@@ -64,9 +64,9 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
                 .formatted(name));
       }
       var all = SnapshotTags.createdAs(tags, called, true);
-      all.add(OwnTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
+      all.add(VolumeTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
-          from, name, to, new CopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
+          from, name, to, new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
     }
 
     private static String volumeOf(Inventory inventory, Volume snapshot) {
@@ -76,8 +76,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     }
 
     /// `VOLUME@SNAPSHOT` of the copy that this job has made.
-    public String nameOf(Copied copied) {
-      return OwnTags.copiedVolumeIn(request.tags()).orElseThrow() + "@" + copied.name();
+    public String nameOf(CopyResult copied) {
+      return VolumeTags.copiedVolumeIn(request.tags()).orElseThrow() + "@" + copied.name();
     }
 
     private String title() {
@@ -93,11 +93,11 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
 
   /// Validates and estimates a copy without transferring anything.
   ///
-  /// @throws StorageFailure if the copy would be rejected
+  /// @throws StorageSystemException if the copy would be rejected
   /// @throws IOException if the audit log cannot be written
-  public CopyProposal rehearse(Job job) throws StorageFailure, IOException {
+  public CopyPreview rehearse(Job job) throws StorageSystemException, IOException {
     checkWithinReach(job);
-    var proposal = copier(job).rehearse(job.request());
+    var proposal = copier(job).dryRun(job.request());
     recorder.note(
         intent(job.from(), job.request().snapshot()),
         AuditResult.DRY_RUN,
@@ -106,23 +106,23 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   }
 
   /// Describes a proposed copy, to follow the word "would".
-  public static String words(CopyProposal proposal) {
+  public static String words(CopyPreview proposal) {
     var bytes = HumanFormat.bytes(proposal.delta().bytes());
-    if (proposal.there().isPresent()) {
+    if (proposal.existing().isPresent()) {
       return "change nothing: the copy already exists";
     }
     return proposal
             .base()
             .map(base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
             .orElse("transfer %s, a full copy".formatted(bytes))
-        + (proposal.begun().isPresent() ? ", minus the data already transferred" : "");
+        + (proposal.resumable().isPresent() ? ", minus the data already transferred" : "");
   }
 
   /// Describes a completed copy.
-  public static String words(Job job, Copied copied) {
+  public static String words(Job job, CopyResult copied) {
     var place =
         "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
-    var bytes = HumanFormat.bytes(copied.carriedBytes());
+    var bytes = HumanFormat.bytes(copied.transferredBytes());
     var outcome =
         copied.unchanged()
             ? "unchanged: already %s".formatted(place)
@@ -140,18 +140,18 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
 
   /// The warnings of a dry run, formatted to follow its description.
   ///
-  /// @throws StorageFailure if a host cannot be queried
+  /// @throws StorageSystemException if a host cannot be queried
   public static String planWarnings(HostSetup from, Volume volume, CopyTarget to)
-      throws StorageFailure {
+      throws StorageSystemException {
     return suffix(
         SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
   }
 
   /// Copies a snapshot, or resumes its copy.
   ///
-  /// @throws StorageFailure if it cannot be, with what to do; the next attempt goes on from there
+  /// @throws StorageSystemException if it cannot be, with what to do; the next attempt goes on from there
   /// @throws IOException if it cannot be recorded
-  public Copied copy(Job job, ProgressMonitor progress) throws StorageFailure, IOException {
+  public CopyResult copy(Job job, ProgressMonitor progress) throws StorageSystemException, IOException {
     return recorded(
         job.from(),
         job.request().snapshot(),
@@ -163,16 +163,16 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
         copied -> "%s %s".formatted(job.name(), words(job, copied)));
   }
 
-  /// Compares the copies of a volume's snapshots with their sources in full; see [CopyComparer].
+  /// Compares the copies of a volume's snapshots with their sources in full; see [SnapshotCopyComparer].
   ///
   /// @param named the volume, or a snapshot that must be among those compared
   /// @param name what messages call it
   /// @return a description of the result, if all copies are equal
-  /// @throws StorageFailure.Damaged if a copy differs
-  /// @throws StorageFailure.NotFound if there is nothing to compare
+  /// @throws StorageSystemException.Damaged if a copy differs
+  /// @throws StorageSystemException.NotFound if there is nothing to compare
   /// @throws IOException if it cannot be recorded
   public String compare(HostSetup from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     checkWithinReach(from);
     checkWithinReach(to.host());
     if (named.pool().equals(to.pool().uuid())) {
@@ -180,7 +180,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
           "%s is in that pool itself; name the pool that holds its copies".formatted(name));
     }
     var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
-    var comparer = new CopyComparer(from.system(), to.host().system(), applier());
+    var comparer = new SnapshotCopyComparer(from.system(), to.host().system(), applier());
     return recorded(
         new Intent(
             author.actor(), author.source(), "snapshot.compare", from.name(), List.of(origin)),
@@ -191,8 +191,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   }
 
   private static String describe(
-      List<CopyComparer.Result> results, Volume named, String name, CopyTarget to)
-      throws StorageFailure {
+      List<SnapshotCopyComparer.Result> results, Volume named, String name, CopyTarget to)
+      throws StorageSystemException {
 
     var different =
         results.stream()
@@ -200,12 +200,12 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
             .map(result -> to.inventory().distinctNameOf(result.pair().copy()))
             .toList();
     if (!different.isEmpty()) {
-      throw new StorageFailure.Damaged(divergence(to, different));
+      throw new StorageSystemException.Damaged(divergence(to, different));
     }
     if (results.stream()
         .noneMatch(result ->
             !named.isSnapshot() || result.pair().snapshot().uuid().equals(named.uuid()))) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "%s has no complete copy of %s whose source snapshot still exists; copy a snapshot first"
               .formatted(to.host().name(), name));
     }
@@ -223,8 +223,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   public interface Work<T> {
     /// Runs the transfer.
     ///
-    /// @throws StorageFailure if it fails
-    T run() throws StorageFailure;
+    /// @throws StorageSystemException if it fails
+    T run() throws StorageSystemException;
   }
 
   /// Runs a transfer between its intent and outcome entries in the audit log.
@@ -232,23 +232,23 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   /// @param snapshot the snapshot's UUID
   /// @param title describes the source and destination
   /// @param outcome describes the result
-  /// @throws StorageFailure if the transfer fails
+  /// @throws StorageSystemException if the transfer fails
   /// @throws IOException if the audit log cannot be written
   public <T> T recorded(
       HostSetup host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return recorded(intent(host, snapshot), "copy-" + snapshot, title, work, outcome);
   }
 
   private <T> T recorded(
       Intent intent, String key, String title, Work<T> work, Function<T, String> outcome)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var open = recorder.beginRead(intent, key, title);
     try {
       var done = work.run();
       recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
       return done;
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       var result = ActionResult.notBegun(failure).auditResult();
       recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
       throw failure;
@@ -259,7 +259,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   }
 
   /// Makes changes in the author's name.
-  public SnapshotCopier.Applier applier() {
+  public SnapshotCopier.ChangeApplier applier() {
     return (system, change) -> changes.change(system, author, change);
   }
 

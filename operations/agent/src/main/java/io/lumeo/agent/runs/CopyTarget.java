@@ -4,11 +4,11 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -22,16 +22,16 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
   /// Finds the destination pool on a host.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
-  /// @throws StorageFailure if the host cannot be looked at, or has no such pool
-  public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageFailure {
-    return in(host, host.system().outline(), pool);
+  /// @throws StorageSystemException if the host cannot be looked at, or has no such pool
+  public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageSystemException {
+    return in(host, host.system().basicInventory(), pool);
   }
 
   /// Finds the destination pool in a given inventory.
   ///
-  /// @throws StorageFailure if no pool or more than one pool matches
+  /// @throws StorageSystemException if no pool or more than one pool matches
   public static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
-      throws StorageFailure {
+      throws StorageSystemException {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =
         all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();
@@ -96,7 +96,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
 
   /// The name for a copy, given the volume's UUID and name and the snapshot's name.
   public String copyName(String volumeUuid, String volume, String snapshot) {
-    var names = new NameResolver(inventory);
+    var names = new VolumeNameResolver(inventory);
     return freeName(
         snapshot,
         other ->
@@ -112,7 +112,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
             .map(Volume::name)
             .collect(Collectors.toSet());
     var full = wanted.replaceAll("[^A-Za-z0-9+_.-]", "_");
-    var name = inventory.snapshotNames(pool.uuid()).safe(full.replaceFirst("^-+", ""));
+    var name = inventory.snapshotNames(pool.uuid()).sanitize(full.replaceFirst("^-+", ""));
     var free = name;
     for (int number = 2; taken.contains(free); number++) {
       free = name + "." + number;

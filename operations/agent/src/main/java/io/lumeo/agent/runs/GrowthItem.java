@@ -10,11 +10,11 @@ import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.SnapshotAdmission;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.time.Instant;
 import java.util.List;
@@ -50,10 +50,10 @@ public record GrowthItem(
     var finder = new Finder(host, inventory, settings, forecasts);
     return Stream.concat(
             inventory.pools().stream()
-                .filter(pool -> pool.isThin() && !pool.repeatsAnother())
+                .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
                 .flatMap(finder::ofPool),
             inventory.volumes().stream()
-                .filter(volume -> !OwnTags.isInTrash(volume.tags()))
+                .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
                 .flatMap(finder::ofVolume))
         .toList();
   }
@@ -102,7 +102,7 @@ public record GrowthItem(
 
   /// Decides as if the object were full, to check that it could grow.
   public GrowthDecision decideWhenFull(Instant now) {
-    var full = new Usage(facts.usage().sizeBytes(), facts.usage().sizeBytes());
+    var full = new SpaceUsage(facts.usage().sizeBytes(), facts.usage().sizeBytes());
     return GrowthPolicy.decide(with(full, facts.room(), null), rule, now);
   }
 
@@ -128,7 +128,7 @@ public record GrowthItem(
     return new GrowthItem(settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
   }
 
-  private GrowthFacts with(Usage usage, GrowthFacts.Room room, @Nullable Instant lastGrownAt) {
+  private GrowthFacts with(SpaceUsage usage, GrowthFacts.Room room, @Nullable Instant lastGrownAt) {
     return new GrowthFacts(
         facts.target(),
         facts.name(),
@@ -154,7 +154,7 @@ public record GrowthItem(
           new Change.ExtendVolume(
               uuid,
               toBytes,
-              growsFileSystem() ? Change.WithFileSystem.GROW : Change.WithFileSystem.LEAVE);
+              growsFileSystem() ? Change.FileSystemResize.GROW : Change.FileSystemResize.LEAVE);
     };
   }
 
@@ -185,12 +185,12 @@ public record GrowthItem(
           : Stream.of(data, item(settings, pool, GrowthTarget.POOL_METADATA, metadata));
     }
 
-    private GrowthItem item(GrowthSettings settings, Pool pool, GrowthTarget target, Usage usage) {
-      var group = inventory.outermost(pool);
+    private GrowthItem item(GrowthSettings settings, Pool pool, GrowthTarget target, SpaceUsage usage) {
+      var group = inventory.rootPool(pool);
       var isData = target == GrowthTarget.POOL_DATA;
       // The spare for repairs is as large as the metadata.
       var inGroup =
-          isData ? room(group, pool.layout(), 0) : room(group, Layout.PLAIN, usage.sizeBytes());
+          isData ? room(group, pool.layout(), 0) : room(group, RaidLayout.LINEAR, usage.sizeBytes());
       return new GrowthItem(
           settings,
           isData ? GrowthItem.rule(settings, group.data().sizeBytes()) : metadataRule(settings),
@@ -206,7 +206,7 @@ public record GrowthItem(
               null,
               fillRate(pool.uuid(), target),
               forecasts.timeToFull(host, pool.uuid(), target).orElse(null),
-              pool.selfExtension(),
+              pool.autoExtend(),
               pool.health(),
               null));
     }
@@ -226,7 +226,7 @@ public record GrowthItem(
         return Stream.of();
       }
       var target = isStore ? GrowthTarget.SNAPSHOT_STORE : GrowthTarget.FILE_SYSTEM;
-      var group = inventory.outermost(pool);
+      var group = inventory.rootPool(pool);
       var room = pool.isThin() ? unlimited(group) : room(pool, volume.layout(), 0);
       // The exception table comes on top of the origin's size.
       Long storeLimit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.unitBytes();
@@ -272,7 +272,7 @@ public record GrowthItem(
     }
 
     /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
-    private static GrowthFacts.Room room(Pool group, Layout layout, long spareMetadataBytes) {
+    private static GrowthFacts.Room room(Pool group, RaidLayout layout, long spareMetadataBytes) {
       return new GrowthFacts.Room(
           group.data().sizeBytes(),
           group.data().freeBytes(),

@@ -18,7 +18,7 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
@@ -123,7 +123,7 @@ public final class GrowthRun {
       try {
         current = context.system().inventory();
         found = again(item, current);
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         if (report.mayHaveChanged()) {
           report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
           return;
@@ -197,7 +197,7 @@ public final class GrowthRun {
   private boolean isFilled(GrowthItem item) {
     try {
       return context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
-    } catch (StorageFailure unknown) {
+    } catch (StorageSystemException unknown) {
       return false; // the attempt to let it grow says why, in the record too
     }
   }
@@ -237,7 +237,7 @@ public final class GrowthRun {
       if (again.isPresent() && again.get().decide(now) instanceof GrowthDecision.Grow grow) {
         extend(again.get(), grow);
       }
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
     }
   }
@@ -290,12 +290,12 @@ public final class GrowthRun {
     }
   }
 
-  private void tell(GrowthItem item, GrowthDecision.Delegated delegated, Pool.SelfExtension rule)
+  private void tell(GrowthItem item, GrowthDecision.Delegated delegated, Pool.AutoExtendRule rule)
       throws IOException {
     var reason =
         "delegated to the storage system, which extends it by %d %% when it is %d %% full"
             .formatted(rule.stepPercent(), rule.thresholdPercent());
-    var result = attempt(item, DELEGATE, new Change.SetSelfExtension(item.uuid(), rule), reason);
+    var result = attempt(item, DELEGATE, new Change.SetAutoExtend(item.uuid(), rule), reason);
     if (result.isGood()) {
       context.resolve(POOL_NOT_MONITORED, item.name());
     } else {
@@ -337,7 +337,7 @@ public final class GrowthRun {
       if (context.system().plan(change).isEmpty() || act(item, change, reason)) {
         halfGrown.remove(item.name());
       }
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       context.report(
           EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
     }

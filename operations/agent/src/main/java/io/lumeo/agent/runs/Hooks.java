@@ -10,7 +10,7 @@ import io.lumeo.audit.Executed;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.settings.Hook;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -90,7 +90,7 @@ public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduled
       executed = new Executed(command.arguments(), answer.exitCode(), answer.duration());
       result =
           answer.succeeded()
-              ? new ActionResult.Done(Outcome.Result.DONE, "%s ran".formatted(program))
+              ? new ActionResult.Done(PlanOutcome.Result.DONE, "%s ran".formatted(program))
               : new ActionResult.Failed(
                   "hook %s exited with status %d: %s"
                       .formatted(program, answer.exitCode(), answer.errorLine()),

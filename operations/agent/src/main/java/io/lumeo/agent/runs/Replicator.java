@@ -18,12 +18,12 @@ import io.lumeo.policies.Retention;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
@@ -77,18 +77,18 @@ public final class Replicator {
   /// Copies the oldest missing snapshot of each volume to each destination.
   ///
   /// @return when to look again: at once if more is missing
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if something cannot be recorded
-  public Instant round() throws StorageFailure, IOException {
-    return round(context.system().outline());
+  public Instant round() throws StorageSystemException, IOException {
+    return round(context.system().basicInventory());
   }
 
   /// Runs a round with a given inventory.
   ///
   /// @param here a fresh inventory of the source host
-  /// @throws StorageFailure if a host cannot be queried
+  /// @throws StorageSystemException if a host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public Instant round(Inventory here) throws StorageFailure, IOException {
+  public Instant round(Inventory here) throws StorageSystemException, IOException {
     var rules = context.configuration();
     releaseForgotten(rules, here);
     removeForgotten(rules, here);
@@ -131,7 +131,7 @@ public final class Replicator {
     context.attempt(
         context.intent(actor(holder), "snapshot.release", snapshot.uuid()),
         new Change.SetTags(
-            snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(OwnTags.hold(holder)))),
+            snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(VolumeTags.hold(holder)))),
         "%s is no longer held by %s: %s".formatted(snapshot.name(), holder, reason));
   }
 
@@ -146,7 +146,7 @@ public final class Replicator {
     for (var copy : here.volumes()) {
       var run = SnapshotTags.run(copy.tags());
       if (run != null
-          && OwnTags.isArriving(copy.tags())
+          && VolumeTags.isIncompleteCopy(copy.tags())
           && !(ids.contains(run.policy())
               && names.stream().anyMatch(name -> SnapshotTags.isFrom(name, copy.tags())))) {
         remove(context.host(), run.policy(), copy, "will never be completed");
@@ -202,7 +202,7 @@ public final class Replicator {
           attempts.succeeded(DESTINATION);
           tell();
           return next;
-        } catch (StorageFailure failure) {
+        } catch (StorageSystemException failure) {
           attempts.failed(DESTINATION, failure.getMessage());
           tell();
         }
@@ -212,7 +212,7 @@ public final class Replicator {
 
     /// Skips a migration that is being transferred or finished manually. An interrupted cutover is
     /// left to the next one, since it may have deleted the copies already.
-    private Instant copyUnlessByHand() throws StorageFailure, IOException {
+    private Instant copyUnlessByHand() throws StorageSystemException, IOException {
       var migration = Migration.of(policy.settings()).orElse(null);
       if (migration == null) {
         return copyOldest(place());
@@ -230,9 +230,9 @@ public final class Replicator {
     }
 
     /// No loop recovers the plans of a migration's own host, or empties its trash.
-    private void lookAfter(HostSetup target) throws StorageFailure, IOException {
+    private void lookAfter(HostSetup target) throws StorageSystemException, IOException {
       new PlanRecovery(target, context.state()).settleAsGuest();
-      var seen = target.system().outline();
+      var seen = target.system().basicInventory();
       for (var copy : RetentionRun.modified(copies, seen)) {
         new RetentionRun(context).release(target, copy);
       }
@@ -253,7 +253,7 @@ public final class Replicator {
       }
     }
 
-    private CopyTarget place() throws StorageFailure {
+    private CopyTarget place() throws StorageSystemException {
       var target =
           hosts
               .apply(settings.to())
@@ -263,7 +263,7 @@ public final class Replicator {
     }
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
-    private Instant copyOldest(CopyTarget there) throws StorageFailure, IOException {
+    private Instant copyOldest(CopyTarget there) throws StorageSystemException, IOException {
       var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
       var missing = CopyBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);
@@ -307,7 +307,7 @@ public final class Replicator {
         copyRun().copy(job(snapshot, there), new CopyProgress());
         attempts.succeeded(volume);
         return true;
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         if (!isAbandoned() && !isGone(failure, snapshot)) {
           attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
         }
@@ -343,11 +343,11 @@ public final class Replicator {
     }
 
     /// Its own policy may have deleted it since it was seen, as it was too old.
-    private boolean isGone(StorageFailure failure, Volume snapshot) {
+    private boolean isGone(StorageSystemException failure, Volume snapshot) {
       try {
         return failure instanceof NotFound
-            && context.system().outline().volume(snapshot.uuid()).isEmpty();
-      } catch (StorageFailure unknown) {
+            && context.system().basicInventory().volume(snapshot.uuid()).isEmpty();
+      } catch (StorageSystemException unknown) {
         return false; // the first failure is told
       }
     }
@@ -386,9 +386,9 @@ public final class Replicator {
         var run = SnapshotTags.run(half.tags());
         if (run != null
             && run.policy().equals(copies.id())
-            && OwnTags.isArriving(half.tags())
+            && VolumeTags.isIncompleteCopy(half.tags())
             && SnapshotTags.isFrom(context.name(), half.tags())
-            && OwnTags.copiedIn(half.tags()).filter(wanted::contains).isEmpty()) {
+            && VolumeTags.copySourceIn(half.tags()).filter(wanted::contains).isEmpty()) {
           remove(there.host(), copies.id(), half, "would no longer be retained");
         }
       }

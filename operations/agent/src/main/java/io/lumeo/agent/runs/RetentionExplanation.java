@@ -4,7 +4,7 @@ import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -82,6 +82,6 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
 
   /// A copy names its source volume itself.
   private static Optional<String> volumeElsewhere(Inventory inventory, SnapshotFacts copy) {
-    return inventory.volume(copy.uuid()).map(Volume::tags).flatMap(OwnTags::copiedFromIn);
+    return inventory.volume(copy.uuid()).map(Volume::tags).flatMap(VolumeTags::copiedFromIn);
   }
 }

@@ -11,10 +11,10 @@ import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,9 +101,9 @@ public final class RetentionRun {
 
   /// Reads the host and deletes what is not kept, the oldest first.
   ///
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport run(ResolvedPolicy policy) throws StorageFailure, IOException {
+  public RunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
     try (var _ = MigrationLocks.forRunByHand(context, policy)) {
       return runAfter(new RunReport(), policy);
     }
@@ -111,9 +111,9 @@ public final class RetentionRun {
 
   /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
-  RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageFailure, IOException {
+  RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageSystemException, IOException {
     var now = context.now();
-    var inventory = context.system().outline();
+    var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
     for (var line : made.lines()) {
       if (line.result() instanceof ActionResult.Would(var plan)) {
@@ -128,7 +128,7 @@ public final class RetentionRun {
       if (!verdict.keep() && !context.isStopping()) {
         if (!report.lines().isEmpty() && !context.isDry()) {
           // A long batch leaves time to rename the snapshots at its end.
-          inventory = context.system().outline();
+          inventory = context.system().basicInventory();
         }
         if (inventory
             .volume(verdict.snapshot().uuid())
@@ -171,7 +171,7 @@ public final class RetentionRun {
       return result;
     }
     LOG.log(System.Logger.Level.WARNING, warning);
-    return new ActionResult.Done(Outcome.Result.DONE, warning);
+    return new ActionResult.Done(PlanOutcome.Result.DONE, warning);
   }
 
   /// The change that releases a snapshot from its policy.

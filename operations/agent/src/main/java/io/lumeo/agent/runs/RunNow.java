@@ -4,7 +4,7 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -21,17 +21,17 @@ public record RunNow(int selected, RunReport made, RunReport deleted) {
   /// Runs a policy.
   ///
   /// @param inventory of the host, just read
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   public static RunNow run(RunContext context, ResolvedPolicy policy, Inventory inventory)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     try (var _ = MigrationLocks.forRunByHand(context, policy)) {
       return runInTurn(context, policy, inventory);
     }
   }
 
   private static RunNow runInTurn(RunContext context, ResolvedPolicy policy, Inventory inventory)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var task = Task.snapshot(policy.id());
     var volumes = policy.volumes(context.name(), inventory).stream().map(Volume::uuid).toList();
     if (!context.isDry()) {

@@ -9,10 +9,10 @@ import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -53,12 +53,12 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
         report.add(
             name,
             new ActionResult.Done(
-                Outcome.Result.DONE,
+                PlanOutcome.Result.DONE,
                 copies.compare(context.host(), snapshot, name, there, progress)));
-      } catch (StorageFailure.Damaged diverged) {
+      } catch (StorageSystemException.Damaged diverged) {
         // The comparison itself has worked. The tags on the copies keep the alert firing.
-        report.add(name, new ActionResult.Done(Outcome.Result.DONE, diverged.getMessage()));
-      } catch (StorageFailure failure) {
+        report.add(name, new ActionResult.Done(PlanOutcome.Result.DONE, diverged.getMessage()));
+      } catch (StorageSystemException failure) {
         report.add(name, ActionResult.notBegun(failure));
       }
     }
@@ -92,8 +92,8 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
 
   private boolean isDiverged(Volume copy) {
     var run = SnapshotTags.run(copy.tags());
-    return copy.tags().contains(OwnTags.DIVERGED)
-        && !OwnTags.isInTrash(copy.tags())
+    return copy.tags().contains(VolumeTags.DIVERGED)
+        && !VolumeTags.isInTrash(copy.tags())
         && run != null
         && run.policy().equals(settings.id())
         && SnapshotTags.isFrom(context.name(), copy.tags());

@@ -7,7 +7,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.configuration.settings.VerificationSettings;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,10 +30,10 @@ public final class ScheduledMaintenance {
   /// Does what is due.
   ///
   /// @return when the next is due
-  /// @throws StorageFailure if the host cannot be looked at; what is due stays due
+  /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded
   public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     giveUpInterrupted();
     var next = Instant.MAX;
     var verified =
@@ -80,7 +80,7 @@ public final class ScheduledMaintenance {
   }
 
   private Instant verify(ResolvedPolicy policy, VerificationSettings settings, Inventory inventory)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var task = Task.verification(policy.id());
     var selected = policy.volumes(context.name(), inventory);
     if (!selected.isEmpty()) {
@@ -131,7 +131,7 @@ public final class ScheduledMaintenance {
   }
 
   private Instant trim(TrimSettings settings, Inventory inventory)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var name = settings.name();
     var volumes = VolumeSelection.uuids(TrimRun.volumes(settings, context.name(), inventory));
     if (volumes.isEmpty()) {

@@ -12,12 +12,12 @@ import io.lumeo.policies.SnapshotAdmission;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.policies.StoreSizing;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -77,11 +77,11 @@ sealed interface SnapshotChoice {
       if (pool.isEmpty()) {
         return new Refused("cannot determine the pool of %s".formatted(volume.name()));
       }
-      var noRoom = inventory.snapshotNames(volume.pool()).whyNoRoom();
+      var noRoom = inventory.snapshotNames(volume.pool()).lengthProblem();
       if (noRoom.isPresent()) {
         return new Refused(noRoom.get() + "; give it a shorter name");
       }
-      var thin = volume.can(Capability.THIN_SNAPSHOT);
+      var thin = volume.supports(StorageCapability.THIN_SNAPSHOT);
       return switch (settings().kind()) {
         case AUTO -> thin ? thin(pool.get()) : classic(pool.get(), promisedBytes);
         case THIN ->
@@ -136,12 +136,12 @@ sealed interface SnapshotChoice {
     }
 
     private SnapshotChoice classic(Pool group, long promisedBytes) {
-      if (!volume.can(Capability.CLASSIC_SNAPSHOT)) {
+      if (!volume.supports(StorageCapability.CLASSIC_SNAPSHOT)) {
         return new Refused("no snapshot can be taken of %s".formatted(volume.name()));
       }
       var data = group.data();
       var room =
-          new Usage(data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
+          new SpaceUsage(data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
       var minimum = minimumFree(room);
       if (!(minimum instanceof Admission.Admitted)) {
         return notNow(minimum);
@@ -165,7 +165,7 @@ sealed interface SnapshotChoice {
           : notNow(admission);
     }
 
-    private Admission minimumFree(Usage room) {
+    private Admission minimumFree(SpaceUsage room) {
       return policy
           .settings()
           .minimumFree()
@@ -223,7 +223,7 @@ sealed interface SnapshotChoice {
       var classes =
           Retention.classesAt(snapshots, policy.retention(), volume.uuid(), context.now());
       var tags = SnapshotTags.of(key, volume.uuid(), classes);
-      tags.remove(OwnTags.MANAGED); // the system adds it
+      tags.remove(VolumeTags.MANAGED); // the system adds it
       var name = name();
       return new Make(
           new Change.CreateSnapshot(
@@ -240,7 +240,7 @@ sealed interface SnapshotChoice {
     private String name() {
       var names = inventory.snapshotNames(volume.pool());
       return key.shortSnapshotName(volume.name())
-          .map(names::safe)
+          .map(names::sanitize)
           .filter(_ ->
               policy.volumes(context.name(), inventory).stream()
                   .allMatch(other ->
@@ -251,7 +251,7 @@ sealed interface SnapshotChoice {
                   .noneMatch(other -> policy.id().endsWith("-" + other)))
           .filter(
               name -> inventory.volumes().stream().noneMatch(other -> other.name().equals(name)))
-          .orElseGet(() -> names.safe(key.snapshotName(volume.name())));
+          .orElseGet(() -> names.sanitize(key.snapshotName(volume.name())));
     }
 
     private SnapshotSettings settings() {

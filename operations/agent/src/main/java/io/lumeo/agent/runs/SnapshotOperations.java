@@ -8,11 +8,11 @@ import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ public record SnapshotOperations(
         host.system(),
         intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
         new Change.RollBack(
-            volume.uuid(), snapshot.uuid(), keepSnapshot, inventory.safetyName(volume, now)),
+            volume.uuid(), snapshot.uuid(), keepSnapshot, inventory.safetySnapshotName(volume, now)),
         "roll back %s to %s".formatted(volume.name(), snapshot.name()),
         progress);
   }
@@ -68,11 +68,11 @@ public record SnapshotOperations(
   ///
   /// @param files from the root of its file system
   /// @param directory where they are copied to, on the host that has the snapshot
-  /// @throws StorageFailure if the snapshot cannot be looked into
+  /// @throws StorageSystemException if the snapshot cannot be looked into
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
-  public Inspection files(
+  public InspectionReport files(
       HostSetup host, Volume snapshot, List<String> files, Path directory, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var request =
         new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
     var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
@@ -81,11 +81,11 @@ public record SnapshotOperations(
 
   /// Copies one regular file from a snapshot into `target`, an existing local file.
   ///
-  /// @throws StorageFailure if the snapshot cannot be read
+  /// @throws StorageSystemException if the snapshot cannot be read
   /// @throws IOException if the audit log cannot be written
-  public Inspection download(
+  public InspectionReport download(
       HostSetup host, Volume snapshot, String file, Path target, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var request =
         new InspectionRequest(
             snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null, target);
@@ -93,13 +93,13 @@ public record SnapshotOperations(
         host, request, "%s out of %s as a download".formatted(file, snapshot.name()), progress);
   }
 
-  private Inspection copyOut(
+  private InspectionReport copyOut(
       HostSetup host, InspectionRequest request, String what, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
       recorder.note(intent, AuditResult.DRY_RUN, what);
-      return new Inspection(List.of(), List.of());
+      return new InspectionReport(List.of(), List.of());
     }
     var pending = recorder.announce(intent, what);
     try {
@@ -108,7 +108,7 @@ public record SnapshotOperations(
       var words = "%s: %d copied".formatted(what, inspection.copied().size());
       pending.end(List.of(recorder.line(intent, result, words)));
       return inspection;
-    } catch (StorageFailure | RuntimeException failure) {
+    } catch (StorageSystemException | RuntimeException failure) {
       var words = "%s: %s".formatted(what, failure.getMessage());
       pending.end(List.of(recorder.line(intent, AuditResult.FAILED, words)));
       throw failure;
@@ -120,14 +120,14 @@ public record SnapshotOperations(
   /// @param name who or what holds it; letters, digits and `_+.-`
   /// @throws IOException if it cannot be recorded
   public ActionResult hold(HostSetup host, Volume snapshot, String name) throws IOException {
-    return tag(host, "snapshot.hold", snapshot, Set.of(OwnTags.hold(name)), Set.of(), name);
+    return tag(host, "snapshot.hold", snapshot, Set.of(VolumeTags.hold(name)), Set.of(), name);
   }
 
   /// Releases a hold.
   ///
   /// @throws IOException if it cannot be recorded
   public ActionResult release(HostSetup host, Volume snapshot, String name) throws IOException {
-    return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(OwnTags.hold(name)), name);
+    return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(VolumeTags.hold(name)), name);
   }
 
   private ActionResult tag(

@@ -7,11 +7,11 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Instant;
@@ -52,7 +52,7 @@ final class SnapshotRun {
   /// Repeats a run that was interrupted. Half a group would be inconsistent with the rest, so it is
   /// deleted first and the whole group is taken again.
   RunReport resume(Collection<String> volumes, Inventory current)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var made = policy.settings().together() ? made(current) : List.<Volume>of();
     if (made.isEmpty() || isWholeGroup(made)) {
       return run(volumes, current);
@@ -61,17 +61,17 @@ final class SnapshotRun {
         made,
         current,
         "the run was interrupted, so its incomplete snapshot group is recreated");
-    return report.lines().isEmpty() ? run(volumes, context.system().outline()) : report;
+    return report.lines().isEmpty() ? run(volumes, context.system().basicInventory()) : report;
   }
 
   /// Makes the run's snapshots. Those that are there already are left as they are.
   ///
   /// @param volumes their uuids
   /// @param current an inventory that no change has followed
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   RunReport run(Collection<String> volumes, Inventory current)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var together = policy.settings().together();
     var made = together ? made(current) : List.<Volume>of();
     if (isWholeGroup(made)) {
@@ -111,8 +111,8 @@ final class SnapshotRun {
   ///
   /// @return the host as it is then
   private HostSnapshots choose(String uuid, HostSnapshots before)
-      throws StorageFailure, IOException {
-    for (var host = before; ; host = HostSnapshots.of(context.system().outline())) {
+      throws StorageSystemException, IOException {
+    for (var host = before; ; host = HostSnapshots.of(context.system().basicInventory())) {
       var volume = host.volume(uuid);
       if (volume == null || host.has(uuid, key)) {
         return host;
@@ -174,7 +174,7 @@ final class SnapshotRun {
     return wanted.size() > 1
         && wanted.stream()
             .map(one -> inventory.pool(one.volume.pool()))
-            .allMatch(pool -> pool.filter(it -> it.can(Capability.SNAPSHOTS_AT_ONCE)).isPresent());
+            .allMatch(pool -> pool.filter(it -> it.supports(StorageCapability.CROSS_POOL_SNAPSHOTS)).isPresent());
   }
 
   private void make(boolean isAtOnce) throws IOException {
@@ -228,10 +228,10 @@ final class SnapshotRun {
   /// whole.
   private void takeBack(List<String> ownNames, String reason) throws IOException {
     try {
-      var inventory = context.system().outline();
+      var inventory = context.system().basicInventory();
       var own = made(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
       deleteAll(own, inventory, "its group is not complete: " + reason);
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       var words =
           "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
       report.add("group", new ActionResult.Failed(words, true));
@@ -254,7 +254,7 @@ final class SnapshotRun {
     if (SnapshotTags.isModified(snapshot)) {
       return context.refuse(intent("snapshot.purge", snapshot), "it was renamed or made writable");
     }
-    var change = new Change.Delete(snapshot.uuid(), OwnTags.isInTrash(snapshot.tags()));
+    var change = new Change.Delete(snapshot.uuid(), VolumeTags.isInTrash(snapshot.tags()));
     return context.attempt(intent("snapshot.purge", snapshot), change, reason);
   }
 

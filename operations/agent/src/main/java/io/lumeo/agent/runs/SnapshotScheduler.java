@@ -10,7 +10,7 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,11 +50,11 @@ public final class SnapshotScheduler {
   ///
   /// @param policies all there are
   /// @return when the next is due
-  /// @throws StorageFailure if the host cannot be looked at; what is due stays due
+  /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
   public Instant round(List<ResolvedPolicy> policies)
-      throws StorageFailure, IOException, InterruptedException {
-    var seen = context.system().outline();
+      throws StorageSystemException, IOException, InterruptedException {
+    var seen = context.system().basicInventory();
     current = seen;
     try {
       return round(policies, seen);
@@ -67,12 +67,12 @@ public final class SnapshotScheduler {
   /// deleted.
   ///
   /// @param seen a fresh inventory
-  /// @throws StorageFailure if a host cannot be queried
+  /// @throws StorageSystemException if a host cannot be queried
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, Inventory seen)
-      throws StorageFailure, IOException, InterruptedException {
-    var inventory = resumeInterrupted(policies) ? context.system().outline() : seen;
+      throws StorageSystemException, IOException, InterruptedException {
+    var inventory = resumeInterrupted(policies) ? context.system().basicInventory() : seen;
     var next = Instant.MAX;
     for (var policy : policies) {
       if (policy.settings().enabled()) {
@@ -102,13 +102,13 @@ public final class SnapshotScheduler {
 
   /// Purging is irreversible, so it needs a trusted clock.
   private void emptyTrash(List<ResolvedPolicy> policies, Inventory seen)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (context.clockMoved().get().abs().compareTo(CLOCK_LIMIT) > 0) {
       return;
     }
     var now = context.now();
     var isIdle = TrashRun.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
-    var inventory = isIdle ? seen : context.system().outline();
+    var inventory = isIdle ? seen : context.system().basicInventory();
     reportUnpurged(trash.run(inventory, now), inventory, policies);
   }
 
@@ -135,7 +135,7 @@ public final class SnapshotScheduler {
   ///
   /// @return whether there were any
   private boolean resumeInterrupted(List<ResolvedPolicy> policies)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var any = false;
     for (var run : context.history().underWay(context.name())) {
       if (run.task().kind() == Task.Kind.SNAPSHOT) {
@@ -156,7 +156,7 @@ public final class SnapshotScheduler {
   }
 
   private void resumeInterrupted(RunRecord run, ResolvedPolicy policy)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     current = null;
     // The application paused for this run is still waiting, even if the storage is unreachable.
     if (!released.contains(run)
@@ -165,7 +165,7 @@ public final class SnapshotScheduler {
     }
     if (RunPlanner.isStillDue(policy.timetable(), run.scheduledAt(), context.now())
         && policy.settings().enabled()) {
-      var inventory = context.system().outline();
+      var inventory = context.system().basicInventory();
       var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
       released.remove(run); // its hooks before are run again
       var report = new SnapshotRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
@@ -181,14 +181,14 @@ public final class SnapshotScheduler {
 
   /// A person may be finishing a migration.
   private Instant roundInTurn(ResolvedPolicy policy, Inventory inventory)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     try (var turn = MigrationLocks.forRun(context, policy).orElse(null)) {
       return turn == null ? context.now().plus(MigrationLocks.RETRY) : round(policy, inventory);
     }
   }
 
   private Instant round(ResolvedPolicy policy, Inventory inventory)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
     var task = Task.snapshot(policy.id());
     context.history().selected(task, context.name(), volumes.size());
@@ -211,8 +211,8 @@ public final class SnapshotScheduler {
   }
 
   private void make(RunRecord run, ResolvedPolicy policy, Collection<String> volumes)
-      throws StorageFailure, IOException, InterruptedException {
-    var inventory = current != null ? current : context.system().outline();
+      throws StorageSystemException, IOException, InterruptedException {
+    var inventory = current != null ? current : context.system().basicInventory();
     current = null;
     var report = new SnapshotRun(context, policy, run.scheduledAt()).run(volumes, inventory);
     end(run, report.result(), report.detail());
@@ -227,7 +227,7 @@ public final class SnapshotScheduler {
 
   /// Reads a fresh inventory only if the last one shows something to delete.
   private void retainIfDue(ResolvedPolicy policy, Inventory seen)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var last = retainedAt.get(policy.id());
     var now = context.now();
     if (last != null && !last.isAfter(now) && now.isBefore(last.plus(RETENTION_EVERY))) {
@@ -243,7 +243,7 @@ public final class SnapshotScheduler {
     }
   }
 
-  private void retain(ResolvedPolicy policy) throws StorageFailure, IOException {
+  private void retain(ResolvedPolicy policy) throws StorageSystemException, IOException {
     var began = context.now();
     retainedAt.put(policy.id(), began);
     current = null;

@@ -6,7 +6,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthFacts;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,10 +77,10 @@ final class SpareDevices {
       return plan.isEmpty()
           ? Optional.of("spare %s is already in the volume group".formatted(device))
           : Optional.empty();
-    } catch (StorageFailure.Refused | StorageFailure.NotFound refusal) {
+    } catch (StorageSystemException.Refused | StorageSystemException.NotFound refusal) {
       return Optional.of(
           "cannot use spare %s: %s".formatted(device, refusal.getMessage()));
-    } catch (StorageFailure unanswered) {
+    } catch (StorageSystemException unanswered) {
       // It may work when the device is added; if not, the failure is reported then.
       return Optional.empty();
     }

@@ -6,10 +6,10 @@ import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,9 +53,9 @@ public final class TrashRun {
   public static List<Volume> expired(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
-            OwnTags.isInTrash(volume.tags())
-                && !OwnTags.isHeld(volume.tags())
-                && OwnTags.trashedUntilIn(volume.tags())
+            VolumeTags.isInTrash(volume.tags())
+                && !VolumeTags.isHeld(volume.tags())
+                && VolumeTags.trashedUntilIn(volume.tags())
                     .filter(until -> !until.isAfter(now))
                     .isPresent())
         .toList();
@@ -67,9 +67,9 @@ public final class TrashRun {
     return inventory.volumes().stream()
         .filter(volume ->
             isOfPolicy(volume, context.configuration().trash(), now)
-                && !OwnTags.isHeld(volume.tags())
+                && !VolumeTags.isHeld(volume.tags())
                 && isNearlyFull(inventory, volume))
-        .sorted(Comparator.comparing(volume -> OwnTags.trashedUntilIn(volume.tags()).orElseThrow()))
+        .sorted(Comparator.comparing(volume -> VolumeTags.trashedUntilIn(volume.tags()).orElseThrow()))
         .toList();
   }
 
@@ -77,10 +77,10 @@ public final class TrashRun {
   /// stays longer than policies allow, and that time is guaranteed.
   static boolean isOfPolicy(Volume volume, TrashSettings given, Instant now) {
     var longest = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? given.classic() : given.thin();
-    return OwnTags.isInTrash(volume.tags())
-        && OwnTags.isOfPolicy(volume.tags())
+    return VolumeTags.isInTrash(volume.tags())
+        && VolumeTags.hasPolicy(volume.tags())
         && !SnapshotTags.isModified(volume)
-        && OwnTags.trashedUntilIn(volume.tags())
+        && VolumeTags.trashedUntilIn(volume.tags())
             .filter(until -> !until.isAfter(now.plus(longest)))
             .isPresent();
   }
@@ -93,15 +93,15 @@ public final class TrashRun {
         .isPresent();
   }
 
-  private static boolean isNearlyFull(@Nullable Usage usage) {
+  private static boolean isNearlyFull(@Nullable SpaceUsage usage) {
     return usage != null && usage.ratio() >= NEARLY_FULL;
   }
 
   /// Purges what has expired, then more, one at a time, while a pool is nearly full.
   ///
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  RunReport run(Inventory inventory, Instant now) throws StorageFailure, IOException {
+  RunReport run(Inventory inventory, Instant now) throws StorageSystemException, IOException {
     var report = new RunReport();
     var expired = expired(inventory, now);
     var purgeableEarly = purgeableEarly(inventory, now);
@@ -113,7 +113,7 @@ public final class TrashRun {
       }
     }
     var seen =
-        expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : context.system().outline();
+        expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : context.system().basicInventory();
     for (var volume : purgeableEarly) {
       // It may have been restored while earlier volumes were purged.
       var current =
@@ -124,7 +124,7 @@ public final class TrashRun {
           && current.isPresent()
           && isNearlyFull(seen, volume)) {
         report.add(inventory.nameOf(volume), purgeEarly(volume, now));
-        seen = context.system().outline();
+        seen = context.system().basicInventory();
       }
     }
     return report;
@@ -152,7 +152,7 @@ public final class TrashRun {
 
   private ActionResult attempt(Volume volume, Change change, String reason, Instant now)
       throws IOException {
-    var name = OwnTags.trashedNameIn(volume.tags()).orElse(volume.name());
+    var name = VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name());
     var intent = context.intent("agent", "trash.purge", volume.uuid()).called(name);
     var result = context.attempt(intent, change, reason);
     if (result.isGood()) {
@@ -168,7 +168,7 @@ public final class TrashRun {
     try {
       context.system().plan(purge);
       return null;
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       return ActionResult.notBegun(failure);
     }
   }

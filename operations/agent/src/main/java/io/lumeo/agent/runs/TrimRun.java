@@ -3,12 +3,12 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.configuration.settings.TrimSettings;
-import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.Collection;
@@ -24,17 +24,17 @@ public record TrimRun(RunReport report) {
   /// The volumes of a host that a trim is for and that can be trimmed now.
   public static List<Volume> volumes(TrimSettings settings, String host, Inventory inventory) {
     return VolumeSelection.selected(host, inventory, settings.volumes(), List.of()).stream()
-        .filter(volume -> volume.can(Capability.TRIM))
+        .filter(volume -> volume.supports(StorageCapability.TRIM))
         .toList();
   }
 
   /// Trims volumes.
   ///
   /// @param volumes their uuids
-  /// @throws StorageFailure if the host cannot be looked at before
+  /// @throws StorageSystemException if the host cannot be looked at before
   /// @throws IOException if it cannot be recorded
   public static TrimRun run(RunContext context, TrimSettings settings, Collection<String> volumes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var before = context.system().inventory();
     var report = new RunReport();
     for (var uuid : volumes) {
@@ -66,10 +66,10 @@ public record TrimRun(RunReport report) {
   }
 
   /// A degraded or rebuilding volume gets no extra load: a trim can wait.
-  private static Optional<Health> degraded(Inventory inventory, Volume volume) {
+  private static Optional<HealthStatus> degraded(Inventory inventory, Volume volume) {
     var pool = inventory.pool(volume.pool());
     return Stream.concat(Stream.of(volume.health()), pool.map(Pool::health).stream())
-        .filter(health -> health.state() == Health.State.DEGRADED)
+        .filter(health -> health.state() == HealthStatus.State.DEGRADED)
         .findFirst();
   }
 

@@ -10,13 +10,13 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.VerificationSettings;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.naming.SnapshotSelector;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -74,12 +74,12 @@ public final class VerificationRun {
 
   /// Verifies the newest snapshot of each volume.
   ///
-  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   RunReport run(ResolvedPolicy policy, VerificationSettings settings, Set<String> volumes)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var report = new RunReport();
-    var inventory = context.system().outline();
+    var inventory = context.system().basicInventory();
     for (var uuid : volumes) {
       var snapshot = newest(inventory, policy, uuid);
       var name =
@@ -120,15 +120,15 @@ public final class VerificationRun {
     ActionResult result;
     try {
       result = looked(uuid, name, sentinels, manifest);
-    } catch (StorageFailure.Unsupported cannotLook) {
+    } catch (StorageSystemException.Unsupported cannotLook) {
       result = notVerifiable(name, cannotLook.getMessage());
-    } catch (StorageFailure | RuntimeException failure) {
+    } catch (StorageSystemException | RuntimeException failure) {
       // Any driver exception is recorded as a failed verification.
       result =
           new ActionResult.Failed(
               "%s: %s".formatted(name, failure.getMessage()),
               false,
-              failure instanceof StorageFailure known ? known : null);
+              failure instanceof StorageSystemException known ? known : null);
     } catch (InterruptedException stopped) {
       context.state().recorder().endRead(look, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
@@ -140,7 +140,7 @@ public final class VerificationRun {
     if (!result.isGood() && progress.isCancelled()) {
       result =
           new ActionResult.Failed(
-              new StorageFailure.Cancelled(
+              new StorageSystemException.Cancelled(
                   "the verification of %s was interrupted; run it again"
                       .formatted(name)));
     }
@@ -150,40 +150,40 @@ public final class VerificationRun {
 
   private ActionResult looked(
       String uuid, String name, List<String> sentinels, Optional<Path> manifest)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     var sums = Map.<String, String>of();
-    var findings = new ArrayList<Finding>();
+    var findings = new ArrayList<CheckOutcome>();
     if (manifest.isPresent()) {
       try {
         sums = Manifest.read(copiedOut(uuid, manifest.get()));
-      } catch (StorageFailure.Unsupported cannotLook) {
+      } catch (StorageSystemException.Unsupported cannotLook) {
         findings.add(
-            new Finding("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
+            new CheckOutcome("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
-            new StorageFailure.Damaged(
+            new StorageSystemException.Damaged(
                 "%s: its manifest %s is unusable: %s"
                     .formatted(name, manifest.get(), noManifest.getMessage())));
       }
     }
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
     var inspection = context.system().inspect(request, progress);
-    findings.addAll(inspection.findings());
+    findings.addAll(inspection.checks());
     if (inspection.recognizedNothing() && inspection.verdict() != Verdict.FAILED) {
       lostSinceEarlier(uuid).ifPresent(findings::add);
     }
-    return judged(name, new Inspection(findings, List.of()));
+    return judged(name, new InspectionReport(findings, List.of()));
   }
 
   /// Tells a destroyed signature from raw data by earlier snapshots: the previous one, and the
   /// oldest in case several are damaged.
-  private Optional<Finding> lostSinceEarlier(String uuid) throws StorageFailure {
-    var earlier = earlier(context.system().outline(), uuid);
+  private Optional<CheckOutcome> lostSinceEarlier(String uuid) throws StorageSystemException {
+    var earlier = earlier(context.system().basicInventory(), uuid);
     var witnesses = earlier.size() > 2 ? List.of(earlier.getFirst(), earlier.getLast()) : earlier;
     for (var witness : witnesses.reversed()) {
       if (hasSignature(witness.uuid())) {
         return Optional.of(
-            new Finding(
+            new CheckOutcome(
                 "compare with " + witness.name(),
                 false,
                 "that snapshot has a file system, a partition table or another signature, and this one has lost it; if the volume was wiped on purpose, delete its earlier snapshots"));
@@ -209,17 +209,17 @@ public final class VerificationRun {
         .toList();
   }
 
-  private boolean hasSignature(String uuid) throws StorageFailure {
+  private boolean hasSignature(String uuid) throws StorageSystemException {
     // Any path will do: whether it is there or not, the answer says if something was recognized.
     var request = new InspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
     boolean isNotedHere = context.inspected().add(uuid);
     try {
       return !context.system().inspect(request, progress).recognizedNothing();
-    } catch (StorageFailure.Unsupported encrypted) {
+    } catch (StorageSystemException.Unsupported encrypted) {
       return true;
-    } catch (StorageFailure.Cancelled e) {
+    } catch (StorageSystemException.Cancelled e) {
       throw e;
-    } catch (StorageFailure noWitness) {
+    } catch (StorageSystemException noWitness) {
       // An unreadable earlier snapshot says nothing against this one.
       return false;
     } finally {
@@ -229,24 +229,24 @@ public final class VerificationRun {
     }
   }
 
-  private static ActionResult judged(String name, Inspection inspection) {
-    var unchecked = words(inspection.with(Verdict.NOT_VERIFIABLE));
+  private static ActionResult judged(String name, InspectionReport inspection) {
+    var unchecked = words(inspection.checksWith(Verdict.NOT_VERIFIABLE));
     return switch (inspection.verdict()) {
       case FAILED ->
           new ActionResult.Failed(
-              new StorageFailure.Damaged(
+              new StorageSystemException.Damaged(
                   "%s failed verification: %s"
-                      .formatted(name, words(inspection.with(Verdict.FAILED)))));
+                      .formatted(name, words(inspection.checksWith(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
           notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
       case PASSED -> {
-        int passed = inspection.with(Verdict.PASSED).size();
+        int passed = inspection.checksWith(Verdict.PASSED).size();
         var effect =
             unchecked.isEmpty()
                 ? "%s can be read: %d checks passed".formatted(name, passed)
                 : "%s is verified in part: %d checks passed; not verifiable: %s"
                     .formatted(name, passed, unchecked);
-        yield new ActionResult.Done(Outcome.Result.DONE, effect);
+        yield new ActionResult.Done(PlanOutcome.Result.DONE, effect);
       }
     };
   }
@@ -255,18 +255,18 @@ public final class VerificationRun {
     return new ActionResult.Unsupported("%s is not verifiable: %s".formatted(name, reason));
   }
 
-  private static String words(List<Finding> findings) {
+  private static String words(List<CheckOutcome> findings) {
     return findings.stream()
         .map(finding -> finding.check() + ": " + finding.detail())
         .collect(Collectors.joining("; "));
   }
 
   /// Reads a file of the snapshot through a temporary directory on the host.
-  private String copiedOut(String uuid, Path file) throws StorageFailure, InterruptedException {
+  private String copiedOut(String uuid, Path file) throws StorageSystemException, InterruptedException {
     var directory = answer(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "unexpected output from mktemp on %s: %s"
               .formatted(context.name(), HumanFormat.sanitize(directory)));
     }
@@ -284,11 +284,11 @@ public final class VerificationRun {
                       Path.of(directory)),
                   progress);
       if (inspection.verdict() == Verdict.NOT_VERIFIABLE) {
-        throw new StorageFailure.Unsupported(words(inspection.findings()));
+        throw new StorageSystemException.Unsupported(words(inspection.checks()));
       }
       if (inspection.copied().isEmpty()) {
         throw new IllegalArgumentException(
-            "it could not be copied out: " + words(inspection.findings()));
+            "it could not be copied out: " + words(inspection.checks()));
       }
       return answer(HostCommand.of("cat", "--", inspection.copied().getFirst()));
     } finally {
@@ -296,16 +296,16 @@ public final class VerificationRun {
     }
   }
 
-  private String answer(HostCommand command) throws StorageFailure, InterruptedException {
+  private String answer(HostCommand command) throws StorageSystemException, InterruptedException {
     try {
       var result = context.host().commands().run(command);
       if (!result.succeeded()) {
-        throw new StorageFailure.CommandFailed(
+        throw new StorageSystemException.CommandFailed(
             "%s failed on %s: %s".formatted(command, context.name(), result.errorLine()));
       }
       return result.stdout();
     } catch (HostCommandException failure) {
-      throw new StorageFailure.CommandFailed(String.valueOf(failure.getMessage()), failure);
+      throw new StorageSystemException.CommandFailed(String.valueOf(failure.getMessage()), failure);
     }
   }
 }

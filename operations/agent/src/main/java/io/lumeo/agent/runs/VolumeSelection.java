@@ -5,7 +5,7 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -44,9 +44,9 @@ public final class VolumeSelection {
 
   private static boolean isUserVolume(Volume volume) {
     return (volume.kind() == Volume.Kind.THICK || volume.kind() == Volume.Kind.THIN)
-        && !OwnTags.isInTrash(volume.tags())
-        && !OwnTags.isArriving(volume.tags())
-        && !volume.tags().contains(OwnTags.VERIFY);
+        && !VolumeTags.isInTrash(volume.tags())
+        && !VolumeTags.isIncompleteCopy(volume.tags())
+        && !volume.tags().contains(VolumeTags.VERIFY);
   }
 
   private static boolean anyMatches(
@@ -75,10 +75,10 @@ public final class VolumeSelection {
     return inventory.volumes().stream()
         .filter(volume ->
             volume.isSnapshot()
-                && !OwnTags.isInTrash(volume.tags())
-                && !volume.tags().contains(OwnTags.DIVERGED)
-                && !OwnTags.isArriving(volume.tags())
-                && !volume.tags().contains(OwnTags.VERIFY));
+                && !VolumeTags.isInTrash(volume.tags())
+                && !volume.tags().contains(VolumeTags.DIVERGED)
+                && !VolumeTags.isIncompleteCopy(volume.tags())
+                && !volume.tags().contains(VolumeTags.VERIFY));
   }
 
   public static SnapshotFacts facts(Volume snapshot) {

@@ -19,7 +19,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -123,7 +123,7 @@ final class AlertRound implements PeriodicJob {
   }
 
   /// It plans by what was seen of the host, so that no alert waits for one.
-  private Optional<Advisor> advisor(String host) {
+  private Optional<RemedyAdvisor> advisor(String host) {
     if (!(inputs.monitors().watched(host).map(HostStatus::look).orElse(null)
         instanceof PollResult.Seen seen)) {
       return Optional.empty();
@@ -131,7 +131,7 @@ final class AlertRound implements PeriodicJob {
     return Optional.of(
         seen.host()
             .advisor(seen.inventory().withUsage(seen.usage()), state.configuration().get())
-            .withSpaces(
+            .withSnapshotSpace(
                 inputs.forecasts().outlook(host).map(HostForecast::spaces).orElse(Map.of())));
   }
 

@@ -14,10 +14,10 @@ import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.Doctor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -46,7 +46,7 @@ final class DiagnosisRound implements PeriodicJob {
   private final Map<String, List<Observation>> found = new ConcurrentHashMap<>();
 
   /// The unhealthy pool and volume states of each host in the last round.
-  private final Map<String, List<Health>> unhealthy = new ConcurrentHashMap<>();
+  private final Map<String, List<HealthStatus>> unhealthy = new ConcurrentHashMap<>();
 
   DiagnosisRound(Monitors monitors, Supplier<Configuration> configuration) {
     this.monitors = monitors;
@@ -121,7 +121,7 @@ final class DiagnosisRound implements PeriodicJob {
       if (!problems(before == null ? List.of() : before).containsAll(problems(seen))) {
         due.put(host.name(), now.plus(AGAIN));
       }
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       // Earlier results stay; the polls report that the host is unreachable.
       LOG.log(
           System.Logger.Level.WARNING,
@@ -131,7 +131,7 @@ final class DiagnosisRound implements PeriodicJob {
     }
   }
 
-  private List<Observation> diagnose(HostSetup host) throws StorageFailure {
+  private List<Observation> diagnose(HostSetup host) throws StorageSystemException {
     var current = configuration.get();
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();
@@ -143,7 +143,7 @@ final class DiagnosisRound implements PeriodicJob {
                 !extended.contains(problem.subjectId())
                     || !Doctor.isCuredByGrowth(problem.code(), problem.severity() == Severity.INFO))
             .toList();
-    return Observations.ofChecks(new CheckResult(inventory, uncured, checks.exemptions()));
+    return Observations.ofChecks(new HealthCheckResult(inventory, uncured, checks.exemptions()));
   }
 
   /// The uuids of what this agent extends.

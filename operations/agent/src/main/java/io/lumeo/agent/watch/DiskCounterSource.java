@@ -3,7 +3,7 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +16,8 @@ public interface DiskCounterSource {
   /// devices of the kernel, none.
   ///
   /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
-  /// @throws StorageFailure if the host does not say
-  Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageFailure;
+  /// @throws StorageSystemException if the host does not say
+  Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageSystemException;
 
   /// The commands that reading them runs on the host.
   ///

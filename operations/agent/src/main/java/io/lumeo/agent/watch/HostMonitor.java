@@ -11,9 +11,9 @@ import io.lumeo.forecasts.Poll;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -71,7 +71,7 @@ final class HostMonitor {
     var problem = "";
     try {
       values.putAll(rates(seen));
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       // The rest of the poll is still valid; the problem goes into the report.
       problem = String.valueOf(e.getMessage());
       loads.clear();
@@ -93,7 +93,7 @@ final class HostMonitor {
       var series = new Series(values, inventory.system(), volume.uuid());
       var state = volume.health().state();
       // An invalid snapshot no longer fills, and its usage is meaningless.
-      if (state != Health.State.INVALID && state != Health.State.FAILED) {
+      if (state != HealthStatus.State.INVALID && state != HealthStatus.State.FAILED) {
         series.put(Measure.DATA_USED, Measure.DATA_SIZE, volume.data());
       }
       if (volume.fileSystem() != null) {
@@ -111,7 +111,7 @@ final class HostMonitor {
       }
     }
 
-    void put(Measure used, Measure size, @Nullable Usage usage) {
+    void put(Measure used, Measure size, @Nullable SpaceUsage usage) {
       if (usage != null && usage.sizeBytes() > 0) {
         put(used, (double) usage.usedBytes());
         put(size, (double) usage.sizeBytes());
@@ -152,7 +152,7 @@ final class HostMonitor {
     return !at.isAfter(now.minus(REMEMBERED)) || at.isAfter(now);
   }
 
-  private Map<SeriesKey, Double> rates(PollResult.Seen seen) throws StorageFailure {
+  private Map<SeriesKey, Double> rates(PollResult.Seen seen) throws StorageSystemException {
     var now = disks.read(seen.host(), seen.inventory().takenAt());
     var elapsed = Duration.between(countedAt, seen.at());
     var system = seen.inventory().system();

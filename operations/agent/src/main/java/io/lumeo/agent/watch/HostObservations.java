@@ -25,12 +25,12 @@ import io.lumeo.forecasts.trend.FastBurn;
 import io.lumeo.policies.MetadataNeed;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -134,7 +134,7 @@ final class HostObservations {
   private Map<String, Filling> fillings() {
     var fillings = new LinkedHashMap<String, Filling>();
     for (var pool : inventory.pools()) {
-      if (pool.isThin() && !pool.repeatsAnother()) {
+      if (pool.isThin() && !pool.sharesAllSpace()) {
         fillings.put(
             pool.uuid(),
             new Filling(
@@ -151,7 +151,7 @@ final class HostObservations {
 
   private Optional<Filling> filling(Volume volume) {
     if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-      return volume.health().state() == Health.State.INVALID || OwnTags.isInTrash(volume.tags())
+      return volume.health().state() == HealthStatus.State.INVALID || VolumeTags.isInTrash(volume.tags())
           ? Optional.empty()
           : Optional.of(
               new Filling(
@@ -161,7 +161,7 @@ final class HostObservations {
     }
     return Optional.ofNullable(volume.fileSystem())
         .filter(fileSystem -> fileSystem.usage() != null)
-        .map(FileSystem::mountPoint)
+        .map(FileSystemInfo::mountPoint)
         .map(directory -> with(labels(inventory, volume), "mountpoint", directory))
         .map(labels ->
             new Filling(

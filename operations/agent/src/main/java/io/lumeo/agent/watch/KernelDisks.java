@@ -7,7 +7,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskCounters.Named;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ final class KernelDisks implements DiskCounterSource {
   private record Devices(Instant inventoryAt, Set<String> numbers, Map<String, String> volumes) {}
 
   @Override
-  public Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageFailure {
+  public Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageSystemException {
     var devices = host.blockDevices();
     return devices.isEmpty() ? Map.of() : ofVolumes(host, devices.get().reader(), inventoryAt);
   }
@@ -45,7 +45,7 @@ final class KernelDisks implements DiskCounterSource {
   }
 
   private Map<String, DiskCounters> ofVolumes(
-      HostSetup host, BlockDevices.Reader reader, Instant inventoryAt) throws StorageFailure {
+      HostSetup host, BlockDevices.Reader reader, Instant inventoryAt) throws StorageSystemException {
     var lines = statistics(host.commands());
     var numbers = lines.stream().map(Named::device).collect(Collectors.toSet());
     var devices = known.get(host.name());
@@ -65,24 +65,24 @@ final class KernelDisks implements DiskCounterSource {
     return counters;
   }
 
-  private static List<Named> statistics(CommandRunner commands) throws StorageFailure {
+  private static List<Named> statistics(CommandRunner commands) throws StorageSystemException {
     try {
       var result = commands.run(STATISTICS);
       if (!result.succeeded()) {
-        throw new StorageFailure.CommandFailed(
+        throw new StorageSystemException.CommandFailed(
             "%s on %s exited with status %d: %s"
                 .formatted(STATISTICS, commands.host(), result.exitCode(), result.errorLine()));
       }
       return result.stdout().lines().map(DiskCounters::parseDiskstats).toList();
     } catch (HostCommandException e) {
-      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
+      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (IllegalArgumentException e) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "/proc/diskstats of %s is not as expected: %s".formatted(commands.host(), e.getMessage()),
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StorageFailure.Cancelled(
+      throw new StorageSystemException.Cancelled(
           "%s on %s was interrupted".formatted(STATISTICS, commands.host()));
     }
   }

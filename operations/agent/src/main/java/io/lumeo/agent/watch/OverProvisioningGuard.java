@@ -43,7 +43,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
                   new Promise(
                       inventory.dataPool(made.pool()).map(Pool::uuid).orElse(made.pool()),
                       made.sizeBytes(),
-                      traits -> traits.replicasOfNew(made.options())));
+                      traits -> traits.replicasFor(made.options())));
           case Change.CreateClone clone ->
               inventory.volume(clone.source()).map(it -> Promise.of(it, it.sizeBytes()));
           case Change.ExtendVolume to ->

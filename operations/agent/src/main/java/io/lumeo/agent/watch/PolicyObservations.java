@@ -19,7 +19,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -142,8 +142,8 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
           var run = SnapshotTags.run(volume.tags());
           return run != null
               && run.policy().equals(policy)
-              && !OwnTags.isArriving(volume.tags())
-              && !OwnTags.isInTrash(volume.tags());
+              && !VolumeTags.isIncompleteCopy(volume.tags())
+              && !VolumeTags.isInTrash(volume.tags());
         });
   }
 

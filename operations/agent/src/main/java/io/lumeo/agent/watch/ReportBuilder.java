@@ -145,7 +145,7 @@ final class ReportBuilder {
     for (var inventory : inventories) {
       var outlook = outlooks.get(inventory.system());
       if (outlook != null && isAbout(inventory.system())) {
-        inventory.outermostPools().stream()
+        inventory.rootPools().stream()
             .map(group -> plan(inventory, outlook, group, all))
             .forEach(plans::add);
       }
@@ -273,7 +273,7 @@ final class ReportBuilder {
     }
     var outlook = holds(Content.FORECASTS) ? outlooks.get(inventory.system()) : null;
     for (var pool : inventory.pools()) {
-      if (pool.repeatsAnother()) {
+      if (pool.sharesAllSpace()) {
         continue;
       }
       var key = new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED);

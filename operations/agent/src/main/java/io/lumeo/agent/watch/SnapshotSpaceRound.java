@@ -5,7 +5,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,17 +64,17 @@ public final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
       var ending = new HashMap<String, Long>();
       for (var space : snapshots) {
         bytes.put(space.snapshot(), space.uniqueBytes());
-        ending.put(space.snapshot(), space.endingBytes());
+        ending.put(space.snapshot(), space.oldestFirstBytes());
       }
       new SpaceCounts(SpaceCounts.at(bytes, now), ending).write(state.get(), pool.uuid());
-    } catch (StorageFailure | IOException e) {
+    } catch (StorageSystemException | IOException e) {
       // Lists and forecasts go on with the older count, and lists show its age.
       LOG.log(System.Logger.Level.DEBUG, "cannot measure the space usage of {0}: {1}", pool.name(), e.getMessage());
     }
   }
 
   private static Map<String, Long> countVolumes(PollResult.Seen host, Pool pool)
-      throws StorageFailure {
+      throws StorageSystemException {
     var volumes =
         host.inventory().volumes().stream()
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())

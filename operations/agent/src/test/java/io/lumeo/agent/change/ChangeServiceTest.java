@@ -13,10 +13,10 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.MemorySystem;
@@ -123,7 +123,7 @@ class ChangeServiceTest {
     assertThat(attempt(new Change.GrowFileSystem(home)))
         .isInstanceOfSatisfying(
             ActionResult.Done.class,
-            done -> assertThat(done.outcome().result()).isEqualTo(Outcome.Result.UNCHANGED));
+            done -> assertThat(done.outcome().result()).isEqualTo(PlanOutcome.Result.UNCHANGED));
     assertThat(lines()).containsExactly("snapshot.create done");
     assertThat(system.applied()).isEmpty();
   }
@@ -168,14 +168,14 @@ class ChangeServiceTest {
   void ofTwoWhoAddToAVolumeAtOnceEachAdds() throws Exception {
     var others =
         new ArrayList<>(
-            List.of(new Change.ExtendVolume(home, 11 * GIB, Change.WithFileSystem.LEAVE)));
+            List.of(new Change.ExtendVolume(home, 11 * GIB, Change.FileSystemResize.LEAVE)));
     ChangeRequest.Wish oneMore =
         seen -> {
           if (!others.isEmpty()) {
             place.changes().change(system, ANNA, others.removeFirst());
           }
           long bytes = seen.volume(home).orElseThrow().sizeBytes() + GIB;
-          return new Change.ExtendVolume(home, bytes, Change.WithFileSystem.LEAVE);
+          return new Change.ExtendVolume(home, bytes, Change.FileSystemResize.LEAVE);
         };
 
     place.changes().change(new ChangeRequest(system, ANNA, oneMore));
@@ -195,7 +195,7 @@ class ChangeServiceTest {
                 new Change.Trash(home, Duration.ZERO),
                 new Change.Purge(home),
                 new Change.Trim(home),
-                new Change.ExtendVolume(home, GIB, Change.WithFileSystem.GROW),
+                new Change.ExtendVolume(home, GIB, Change.FileSystemResize.GROW),
                 new Change.GrowFileSystem(home),
                 new Change.ExtendSnapshotStore(home, GIB),
                 new Change.ExtendPoolData("pool", GIB),
@@ -236,7 +236,7 @@ class ChangeServiceTest {
     assertThat(would.outcome()).isEmpty();
     assertThat(would.view().steps()).hasSize(1);
     assertThatThrownBy(() -> changes.change(system, ANNA, new Change.Trash(home, Duration.ZERO)))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
   }
 
   @Test
@@ -248,7 +248,7 @@ class ChangeServiceTest {
             new ChangeRequest(system, ANNA, snapshot("one")).atSequence(sequence),
             new ChangeRequest(moving(1), ANNA, snapshot("one")).confirmedBy(_ -> true))) {
       assertThatThrownBy(() -> place.changes().change(request))
-          .isInstanceOf(StorageFailure.Moved.class);
+          .isInstanceOf(StorageSystemException.StalePlan.class);
     }
     assertThat(system.applied()).isEmpty();
   }
@@ -389,7 +389,7 @@ class ChangeServiceTest {
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
-    assertThat(system.unfinished()).isEmpty();
+    assertThat(system.unfinishedPlans()).isEmpty();
     assertThat(system.applied()).isEmpty();
   }
 
@@ -397,10 +397,10 @@ class ChangeServiceTest {
   void aHalfDonePlanOfAnotherProgramIsFinishedAndRecorded() throws Exception {
     system.thickVolume("vg0", "data", 10 * GIB);
     var data = system.inventory().volume("vg0/data").orElseThrow().uuid();
-    var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.WithFileSystem.GROW));
+    var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.FileSystemResize.GROW));
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Partial.class);
+        .isInstanceOf(StorageSystemException.PartiallyApplied.class);
     system.reliable();
 
     assertThat(settle()).isTrue();
@@ -531,7 +531,7 @@ class ChangeServiceTest {
             new Class<?>[] {StorageSystem.class},
             (_, called, arguments) -> {
               if (called.getName().equals(method)) {
-                throw new StorageFailure.Busy("somebody else is at it");
+                throw new StorageSystemException.Busy("somebody else is at it");
               }
               try {
                 return called.invoke(system, arguments);

@@ -11,7 +11,7 @@ import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.policies.RunKey;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -123,7 +123,7 @@ class UnreliableHostTest {
         var inventory = system.inventory();
         growth.run(inventory);
         protection.round(policies);
-      } catch (StorageFailure | IllegalStateException failed) {
+      } catch (StorageSystemException | IllegalStateException failed) {
         // As a loop does: the next round comes all the same. Whether it was settled is not known.
         isInDoubt = true;
       } catch (MemorySystem.Crash crash) {
@@ -209,9 +209,9 @@ class UnreliableHostTest {
         .collect(Collectors.toSet());
   }
 
-  private static void checkNothingIsOpen(Story story) throws StorageFailure {
+  private static void checkNothingIsOpen(Story story) throws StorageSystemException {
     assertThat(story.place.recorder().open("host")).isEmpty();
-    assertThat(story.system.unfinished()).isEmpty();
+    assertThat(story.system.unfinishedPlans()).isEmpty();
     assertThat(story.place.runs().underWay("host")).isEmpty();
     assertThat(story.place.problems().of("host"))
         .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
@@ -220,7 +220,7 @@ class UnreliableHostTest {
         .isEqualTo(raw.sizeBytes());
   }
 
-  private static Volume find(Story story, String name) throws StorageFailure {
+  private static Volume find(Story story, String name) throws StorageSystemException {
     return story.system.inventory().volume("vg0/" + name).orElseThrow();
   }
 
@@ -240,7 +240,7 @@ class UnreliableHostTest {
   }
 
   /// No run was made twice, groups are whole, and the policy goes on.
-  private static void checkSnapshots(Story story) throws StorageFailure {
+  private static void checkSnapshots(Story story) throws StorageSystemException {
     var made = madeAndNotTakenBack(story.system.applied());
     var hourly = Task.snapshot("hourly");
     for (var run : story.place.runs().latest(hourly, "host", Integer.MAX_VALUE)) {

@@ -159,11 +159,11 @@ class ForecastsTest {
   @Test
   void aPoolThatExtendsItselfReachesWhatTheGroupHas() {
     var host = Fleet.host("db1");
-    host.selfExtension = new Pool.SelfExtension(70, 20, true, null);
+    host.selfExtension = new Pool.AutoExtendRule(70, 20, true, null);
     var terms = new GrowthTerms(List.of());
     assertThat(terms.reachableBytes(host.inventory(NOW), pool(host))).isEqualTo(180 * Fleet.GIB);
     assertThat(terms.roomForNextSteps(host.inventory(NOW))).isEmpty();
-    host.selfExtension = new Pool.SelfExtension(70, 20, false, null);
+    host.selfExtension = new Pool.AutoExtendRule(70, 20, false, null);
     assertThat(terms.reachableBytes(host.inventory(NOW), pool(host))).isEqualTo(host.poolBytes);
   }
 

@@ -20,7 +20,7 @@ import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -108,7 +108,7 @@ class SnapshotSpaceTest {
   void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path directory) throws Exception {
     var trashed =
         Fleet.thinSnapshot("old", "a-uuid", NOW)
-            .withTags(new TreeSet<>(Set.of(OwnTags.trash("b"))));
+            .withTags(new TreeSet<>(Set.of(VolumeTags.trash("b"))));
     var seen = Fleet.host("db1").with(trashed).inventory(NOW);
     new SpaceCounts(SpaceCounts.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
         .write(directory, Fleet.POOL);

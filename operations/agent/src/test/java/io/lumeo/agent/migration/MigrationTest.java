@@ -14,17 +14,17 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Hook;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.MemorySystem;
@@ -78,7 +78,7 @@ class MigrationTest {
   private final Map<String, Integer> asked = new TreeMap<>();
 
   private interface Event {
-    void happen() throws StorageFailure;
+    void happen() throws StorageSystemException;
   }
 
   private static final class Killed extends Error {
@@ -101,7 +101,7 @@ class MigrationTest {
     far = system("far", "vg1");
     home = near.thinVolume("thin", "home", GIB);
     near.setMounted(home, false);
-    near.overwrite(home, new Extent(0, 1 << 16));
+    near.overwrite(home, new VolumeRange(0, 1 << 16));
     configuration = place.configure(POLICY.formatted(home));
   }
 
@@ -112,31 +112,31 @@ class MigrationTest {
   }
 
   private StorageSystem eventful(MemorySystem memory) {
-    return new ForwardingSystem(memory) {
+    return new ForwardingStorageSystem(memory) {
       @Override
-      public Inventory inventory() throws StorageFailure {
+      public Inventory inventory() throws StorageSystemException {
         asked.merge(name() + " inventory", 1, Integer::sum);
         return super.inventory();
       }
 
       @Override
-      public Inventory outline() throws StorageFailure {
+      public Inventory basicInventory() throws StorageSystemException {
         asked.merge(name() + " outline", 1, Integer::sum);
-        return super.outline();
+        return super.basicInventory();
       }
 
       @Override
-      public List<UnfinishedPlan> unfinished() throws StorageFailure {
-        return memory.unfinished(outline()); // as on Ceph
+      public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+        return memory.unfinishedPlans(basicInventory()); // as on Ceph
       }
 
       @Override
-      public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
-        return memory.unfinished(seen);
+      public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+        return memory.unfinishedPlans(seen);
       }
 
       @Override
-      public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
         asked.merge(name() + " change", 1, Integer::sum);
         place.time.pass(Duration.ofSeconds(1));
         if (untilEvent-- == 0) {
@@ -155,7 +155,7 @@ class MigrationTest {
     var commands =
         ScriptedCommands.answering(_ -> {
           stops++;
-          near.overwrite(home, new Extent(8 * MIB, MIB));
+          near.overwrite(home, new VolumeRange(8 * MIB, MIB));
           near.setOpen(home, stopExit != 0);
           return stopExit == 0
               ? ScriptedCommands.success("")
@@ -219,7 +219,7 @@ class MigrationTest {
             () -> new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO))
         .hasMessageContaining("exited with status 3");
     stopExit = 0;
-    near.overwrite(home, new Extent(2 * MIB, 4 * MIB));
+    near.overwrite(home, new VolumeRange(2 * MIB, 4 * MIB));
     var finished = new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO);
 
     assertMoved(finished);
@@ -352,7 +352,7 @@ class MigrationTest {
                   change,
                   () -> {
                     isLastLookTaken = hasTakenLastLook();
-                    near.overwrite(home, new Extent(MIB, 1 << 16));
+                    near.overwrite(home, new VolumeRange(MIB, 1 << 16));
                   })
               .orElseThrow();
       var moved = far.contents().volume("vg1/home");
@@ -369,7 +369,7 @@ class MigrationTest {
       } else {
         assertThat(thrown.get())
             .hasMessageContaining("delete the new volume and migrate the old one again");
-        far.overwrite(moved.get().uuid(), new Extent(0, 1 << 16));
+        far.overwrite(moved.get().uuid(), new VolumeRange(0, 1 << 16));
         assertThatThrownBy(this::finish).hasMessageContaining("compare them before deleting either");
         afterCommit++;
       }
@@ -389,7 +389,7 @@ class MigrationTest {
   void aFailureUpToTheCommitGivesTheVolumeBack() {
     Event cut =
         () -> {
-          throw new StorageFailure.Unreachable("the line is down");
+          throw new StorageSystemException.Unreachable("the line is down");
         };
     for (int change = 0; ; change++) {
       assertThat(finishWith(change, cut).orElseThrow().orElseThrow())
@@ -410,7 +410,7 @@ class MigrationTest {
     Event cut =
         () -> {
           far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
-          throw new StorageFailure.Unreachable("the line is down");
+          throw new StorageSystemException.Unreachable("the line is down");
         };
 
     assertThat(finishWith(commit, cut).orElseThrow().orElseThrow())
@@ -419,7 +419,7 @@ class MigrationTest {
   }
 
   @Test
-  void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageFailure {
+  void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageSystemException {
     near.apply(near.plan(new Change.Rename(home, "other")), ProgressMonitor.none());
     near.thinVolume("thin", "home", GIB);
 
@@ -460,7 +460,7 @@ class MigrationTest {
     }
     agent.round();
 
-    assertThat(far.contents().volume(half)).get().matches(one -> !OwnTags.isArriving(one.tags()));
+    assertThat(far.contents().volume(half)).get().matches(one -> !VolumeTags.isIncompleteCopy(one.tags()));
     assertThat(lag().copiedUpTo()).isNotNull();
     assertThat(lag().toCarryBytes()).isZero();
   }
@@ -480,11 +480,11 @@ class MigrationTest {
   @Test
   void theWayBackCarriesOnlyTheDifferenceAndIsResumed() throws Exception {
     var moved = finish().volume();
-    far.overwrite(moved.uuid(), new Extent(MIB, MIB));
+    far.overwrite(moved.uuid(), new VolumeRange(MIB, MIB));
     var snapshot =
         run().snapshot(Workplace.host(far), far.contents(), moved, "later", new TreeSet<>());
     var pool = near.contents().pool("thin").orElseThrow().uuid();
-    var request = new CopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
+    var request = new SnapshotCopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
     var copier =
         new SnapshotCopier(
             eventful(far), near, (on, change) -> on.apply(on.plan(change), ProgressMonitor.none()));
@@ -499,11 +499,11 @@ class MigrationTest {
     var copied = copier.copy(request, ProgressMonitor.none());
 
     assertThat(copied.volume()).isEqualTo(half);
-    assertThat(copied.carriedBytes()).isEqualTo(MIB);
+    assertThat(copied.transferredBytes()).isEqualTo(MIB);
     assertThat(near.holdsSame(half, far, moved.uuid())).isTrue();
   }
 
-  private MigrationLag lag() throws StorageFailure {
+  private MigrationLag lag() throws StorageSystemException {
     return MigrationLag.of(migration(), Workplace.host(near), Workplace.host(far));
   }
 }

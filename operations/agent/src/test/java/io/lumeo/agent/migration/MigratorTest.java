@@ -20,15 +20,15 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.MemorySystem;
@@ -109,7 +109,7 @@ class MigratorTest implements Migrator.Site {
     runAgent();
     assertThat(List.of(near, far))
         .allMatch(side ->
-            side.contents().volumes().stream().anyMatch(one -> OwnTags.isInTrash(one.tags())));
+            side.contents().volumes().stream().anyMatch(one -> VolumeTags.isInTrash(one.tags())));
     catchUpThrice(sides);
     write();
     migrator().snapshot(sides); // which is to be copied
@@ -181,7 +181,7 @@ class MigratorTest implements Migrator.Site {
     var back =
         new Migrator.Target(
             configuration.hosts().getFirst(), Optional.empty(), Optional.empty(), null);
-    var there = new NameResolver(far.contents());
+    var there = new VolumeNameResolver(far.contents());
     assertThatThrownBy(() -> migrator().propose(there, "home", back, "@daily", new Random(2)))
         .hasMessageEndingWith("finish it first: finish-migration host:" + id);
     assertThat(sides.status().state()).isEqualTo(MigrationStatus.State.FINISHING);
@@ -232,7 +232,7 @@ class MigratorTest implements Migrator.Site {
         () -> {
           var cutover = new Cutover(run, ProgressMonitor.none(), _ -> {});
           assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
-              .isInstanceOf(StorageFailure.Cancelled.class);
+              .isInstanceOf(StorageSystemException.Cancelled.class);
           ofFinish.close();
         };
 
@@ -248,7 +248,7 @@ class MigratorTest implements Migrator.Site {
     var sides = start(Optional.of("root@far"));
     migrator().snapshot(sides);
     var pool = CopyTarget.on(sides.target(), Optional.empty()).pool().uuid();
-    var tags = new TreeSet<>(List.of(OwnTags.VERIFY));
+    var tags = new TreeSet<>(List.of(VolumeTags.VERIFY));
     var source =
         far.apply(
             far.plan(new Change.CreateVolume(pool, "looked-into", GIB, new TreeSet<>())),
@@ -259,16 +259,16 @@ class MigratorTest implements Migrator.Site {
     var own = unfinished(new Change.Purge("half a copy"), pool);
     var ended = new ArrayList<UnfinishedPlan>();
     var system =
-        new ForwardingSystem(far) {
+        new ForwardingStorageSystem(far) {
           @Override
-          public List<UnfinishedPlan> unfinished() {
+          public List<UnfinishedPlan> unfinishedPlans() {
             return List.of(MigratorTest.unfinished(new Change.Purge(clone), pool), own);
           }
 
           @Override
-          public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) {
+          public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) {
             ended.add(half);
-            return Outcome.ended(half.plan().id());
+            return PlanOutcome.alreadyFinished(half.plan().id());
           }
         };
 
@@ -295,7 +295,7 @@ class MigratorTest implements Migrator.Site {
 
   private void write() {
     place.time.pass(Duration.ofHours(1));
-    near.overwrite(home, new Extent(0, 1 << 16));
+    near.overwrite(home, new VolumeRange(0, 1 << 16));
   }
 
   /// That leaves work for retention on both sides.
@@ -313,7 +313,7 @@ class MigratorTest implements Migrator.Site {
   private Sides start(Optional<String> address) throws Exception {
     var host = address.isPresent() ? other() : configuration.hosts().getLast();
     var target = new Migrator.Target(host, address, Optional.empty(), null);
-    var names = new NameResolver(near.contents());
+    var names = new VolumeNameResolver(near.contents());
     return migrator().start(migrator().propose(names, "home", target, "* * * * *", new Random(1)));
   }
 
@@ -355,7 +355,7 @@ class MigratorTest implements Migrator.Site {
   }
 
   @Override
-  public void edit(String verb, String policy, Migrator.Edit edit) throws StorageFailure {
+  public void edit(String verb, String policy, Migrator.Edit edit) throws StorageSystemException {
     if (verb.equals("remove")) {
       beforeRemoval.force();
     }
@@ -364,18 +364,18 @@ class MigratorTest implements Migrator.Site {
   }
 
   @Override
-  public void checkWritable(List<SourceText> wanted) throws StorageFailure {
+  public void checkWritable(List<SourceText> wanted) throws StorageSystemException {
     if (!isWritable) {
-      throw new StorageFailure.Refused("not writable");
+      throw new StorageSystemException.Refused("not writable");
     }
   }
 
   @Override
   public HostSetup open(Configuration ignored, HostSettings host) {
     var system =
-        new ForwardingSystem(host.name().equals("host") ? near : far) {
+        new ForwardingStorageSystem(host.name().equals("host") ? near : far) {
           @Override
-          public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
             beforeEachChange.force();
             return super.apply(plan, progress);
           }
@@ -390,7 +390,7 @@ class MigratorTest implements Migrator.Site {
 
   @Override
   public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     return work.with(place.on(sides.source()));
   }
 

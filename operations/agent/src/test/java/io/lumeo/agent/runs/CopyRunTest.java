@@ -9,10 +9,10 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.agent.change.Author;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.Copied;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import java.io.IOException;
@@ -48,7 +48,7 @@ class CopyRunTest {
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 20 * MIB, GIB);
     home = alpha.thinVolume("thin", "home", GIB);
-    alpha.overwrite(home, new Extent(0, 8 * MIB));
+    alpha.overwrite(home, new VolumeRange(0, 8 * MIB));
   }
 
   @AfterEach
@@ -56,7 +56,7 @@ class CopyRunTest {
     place.close();
   }
 
-  private Volume snapshot(String name) throws StorageFailure {
+  private Volume snapshot(String name) throws StorageSystemException {
     var taken = new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
     alpha.apply(alpha.plan(taken), ProgressMonitor.none());
     return alpha.contents().volume("vg0/" + name).orElseThrow();
@@ -66,12 +66,12 @@ class CopyRunTest {
     return new CopyRun(place.changes(), place.recorder(), Author.byHand("uid:0", "anna", "local"));
   }
 
-  private CopyRun.Job job(Volume snapshot) throws StorageFailure {
+  private CopyRun.Job job(Volume snapshot) throws StorageSystemException {
     return job(Workplace.host(alpha), snapshot, Workplace.host(backup));
   }
 
   private static CopyRun.Job job(HostSetup from, Volume snapshot, HostSetup to)
-      throws StorageFailure {
+      throws StorageSystemException {
     var there = CopyTarget.on(to, Optional.empty());
     return CopyRun.Job.of(
         from,
@@ -83,15 +83,15 @@ class CopyRunTest {
         "copy-to-backup");
   }
 
-  private Copied copy(Volume snapshot) throws StorageFailure, IOException {
+  private CopyResult copy(Volume snapshot) throws StorageSystemException, IOException {
     return run().copy(job(snapshot), ProgressMonitor.none());
   }
 
   @Test
-  void onlyWhatDiffersIsCarriedAndEachChangeIsRecorded() throws StorageFailure, IOException {
+  void onlyWhatDiffersIsCarriedAndEachChangeIsRecorded() throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     var first = copy(monday);
-    assertThat(first.carriedBytes()).isEqualTo(8 * MIB);
+    assertThat(first.transferredBytes()).isEqualTo(8 * MIB);
     assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
     assertThat(backup.contents().volume("vg1/alpha.monday"))
         .get()
@@ -99,7 +99,7 @@ class CopyRunTest {
         .matches(copy -> home.equals(copy.origin()));
 
     place.time.pass(Duration.ofDays(1));
-    alpha.overwrite(home, new Extent(MIB, MIB));
+    alpha.overwrite(home, new VolumeRange(MIB, MIB));
     var tuesday = snapshot("tuesday");
     var job = job(tuesday);
     assertThat(CopyRun.words(run().rehearse(job)))
@@ -127,7 +127,7 @@ class CopyRunTest {
   }
 
   @Test
-  void whatIsThereAlreadyIsNotCopiedAgain() throws StorageFailure, IOException {
+  void whatIsThereAlreadyIsNotCopiedAgain() throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     var first = copy(monday);
     var applied = backup.applied().size();
@@ -141,7 +141,7 @@ class CopyRunTest {
   }
 
   @Test
-  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs() throws StorageFailure, IOException {
+  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs() throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
@@ -151,7 +151,7 @@ class CopyRunTest {
   }
 
   @Test
-  void whatWasStoppedGoesOn() throws StorageFailure, IOException {
+  void whatWasStoppedGoesOn() throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     var stopped =
         new ProgressMonitor() {
@@ -168,7 +168,7 @@ class CopyRunTest {
           }
         };
     assertThatThrownBy(() -> run().copy(job(monday), stopped))
-        .isInstanceOf(StorageFailure.Cancelled.class)
+        .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("the next attempt resumes");
     assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
     var copied = copy(monday);
@@ -178,12 +178,12 @@ class CopyRunTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedByADryRunToo() throws StorageFailure, IOException {
-    alpha.overwrite(home, new Extent(0, 21 * MIB));
+  void whatCannotBeIsRefusedByADryRunToo() throws StorageSystemException, IOException {
+    alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().rehearse(large)).hasMessageContaining("1 MiB more is needed");
     assertThatThrownBy(() -> run().copy(large, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.OutOfSpace.class);
+        .isInstanceOf(StorageSystemException.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(Workplace.host(alpha), monday, Workplace.host(alpha)))
         .hasMessageContaining("choose another pool");
@@ -195,13 +195,13 @@ class CopyRunTest {
         .hasMessageContaining("cannot read the volumes of backup")
         .hasMessageContaining("run it as root, or connect by ssh");
     assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
     assertThat(place.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
   }
 
   @Test
-  void aCopyIsPutWhereItIsSaid() throws StorageFailure {
+  void aCopyIsPutWhereItIsSaid() throws StorageSystemException {
     backup.thinPool("vg1", "slow", GIB, GIB);
     var host = Workplace.host(backup);
     assertThatThrownBy(() -> CopyTarget.on(host, Optional.empty()))

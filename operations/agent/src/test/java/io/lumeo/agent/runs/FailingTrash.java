@@ -1,27 +1,27 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 
 /// A system that puts nothing in the trash.
-final class FailingTrash extends ForwardingSystem {
+final class FailingTrash extends ForwardingStorageSystem {
   FailingTrash(StorageSystem system) {
     super(system);
   }
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     if (change instanceof Change.Trash) {
-      throw new StorageFailure.Busy("it is in use");
+      throw new StorageSystemException.Busy("it is in use");
     }
     return super.plan(change);
   }
 
   @Override
-  public Plan planFromLastLook(Change change) throws StorageFailure {
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
     return plan(change);
   }
 }

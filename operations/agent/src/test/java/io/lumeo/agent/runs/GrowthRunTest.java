@@ -17,11 +17,11 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Layout;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
@@ -84,11 +84,11 @@ class GrowthRunTest {
     return with.run(system.inventory());
   }
 
-  private List<GrowthItem> items(List<GrowthSettings> settings) throws StorageFailure {
+  private List<GrowthItem> items(List<GrowthSettings> settings) throws StorageSystemException {
     return GrowthItem.of("host", system.inventory(), settings, forecasts);
   }
 
-  private Pool thin() throws StorageFailure {
+  private Pool thin() throws StorageSystemException {
     return system.inventory().pool("thin").orElseThrow();
   }
 
@@ -374,13 +374,13 @@ class GrowthRunTest {
             .growth();
     var unit = system.inventory().pool("vg0").orElseThrow().unitBytes();
 
-    assertThat(grown(rules, raw, new Layout(1, 1)).toBytes()).isEqualTo(10 * GIB + (12 << 20));
-    assertThat((grown(rules, raw, new Layout(2, 1)).toBytes() - 10 * GIB) % (2 * unit)).isZero();
-    assertThat(grown(rules, raw, new Layout(1, 2)).takenBytes()).isEqualTo(24 << 20);
+    assertThat(grown(rules, raw, new RaidLayout(1, 1)).toBytes()).isEqualTo(10 * GIB + (12 << 20));
+    assertThat((grown(rules, raw, new RaidLayout(2, 1)).toBytes() - 10 * GIB) % (2 * unit)).isZero();
+    assertThat(grown(rules, raw, new RaidLayout(1, 2)).takenBytes()).isEqualTo(24 << 20);
   }
 
-  private GrowthDecision.Grow grown(List<GrowthSettings> rules, String uuid, Layout layout)
-      throws StorageFailure {
+  private GrowthDecision.Grow grown(List<GrowthSettings> rules, String uuid, RaidLayout layout)
+      throws StorageSystemException {
     var seen = system.inventory();
     var volume = seen.volume(uuid).orElseThrow();
     var laid =
@@ -442,25 +442,25 @@ class GrowthRunTest {
         .satisfies(plan ->
             assertThat(plan.change())
                 .isEqualTo(
-                    new Change.SetSelfExtension(
-                        thin().uuid(), new Pool.SelfExtension(80, 20, true, null))));
+                    new Change.SetAutoExtend(
+                        thin().uuid(), new Pool.AutoExtendRule(80, 20, true, null))));
     assertThat(place.records("grow.delegate").getFirst().entry().reason())
         .contains("which extends it by 20 % when it is 80 % full");
     assertThat(grow(DELEGATED).lines()).isEmpty();
     assertThat(problems()).isEmpty();
 
     // Somebody else has changed it.
-    system.setSelfExtension("thin", new Pool.SelfExtension(70, 30, true, null));
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 30, true, null));
     place.time.pass(Duration.ofHours(1));
     grow(DELEGATED);
-    assertThat(thin().selfExtension()).isEqualTo(new Pool.SelfExtension(80, 20, true, null));
+    assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
   }
 
   @Test
   void whatItsSystemWillNotExtendIsTroubleAndToldAnHourLater() throws Exception {
     grow(DELEGATED);
     // As if dmeventd had died.
-    system.setSelfExtension("thin", new Pool.SelfExtension(80, 20, false, null));
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, false, null));
     grow(DELEGATED);
     place.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
@@ -491,7 +491,7 @@ class GrowthRunTest {
     assertThat(system.applied()).as("it rests for a minute").isEmpty();
     place.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
-    assertThat(thin().selfExtension()).isEqualTo(new Pool.SelfExtension(80, 20, true, null));
+    assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
     place.time.pass(Duration.ofSeconds(15));
     grow(DELEGATED);
     assertThat(problems()).isEmpty();
@@ -499,7 +499,7 @@ class GrowthRunTest {
 
   @Test
   void whatItsSystemWouldExtendPastItsLimitsIsTrouble() throws Exception {
-    system.setSelfExtension("thin", new Pool.SelfExtension(80, 20, true, null));
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, true, null));
     grow(DELEGATED + "    maximum: 11GiB\n");
 
     assertThat(system.applied()).isEmpty();
@@ -515,7 +515,7 @@ class GrowthRunTest {
 
   @Test
   void twoThatExtendOnePoolAreRefused() throws Exception {
-    system.setSelfExtension("thin", new Pool.SelfExtension(70, 20, true, null));
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 9 * GIB);
     grow(POOLS);
 
@@ -552,7 +552,7 @@ class GrowthRunTest {
   void aVolumeThatIsLargerThanItsFileSystemIsFinished() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
-        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.WithFileSystem.LEAVE)),
+        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.FileSystemResize.LEAVE)),
         ProgressMonitor.none());
 
     grow(HOME);
@@ -567,7 +567,7 @@ class GrowthRunTest {
   void aHalfGrownVolumeThatCannotBeFinishedStaysTrouble() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
-        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.WithFileSystem.LEAVE)),
+        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.FileSystemResize.LEAVE)),
         ProgressMonitor.none());
     place.configure("growth:\n" + HOME);
     var inventory = system.inventory();
@@ -594,7 +594,7 @@ class GrowthRunTest {
           step: 50%
       """;
 
-  private String rawWithSnapshot() throws StorageFailure {
+  private String rawWithSnapshot() throws StorageSystemException {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
         system.plan(
@@ -680,7 +680,7 @@ class GrowthRunTest {
   @Test
   void aPoolThatTakesNoChangesIsNotExtended() throws Exception {
     system.write(home, 9 * GIB);
-    system.setHealth("thin", new Health(Health.State.READ_ONLY, "its metadata needs a check"));
+    system.setHealth("thin", new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata needs a check"));
     grow(POOLS);
 
     assertThat(system.applied()).isEmpty();

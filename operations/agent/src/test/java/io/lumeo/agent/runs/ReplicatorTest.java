@@ -11,10 +11,10 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
@@ -90,7 +90,7 @@ class ReplicatorTest {
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 50 * GIB, GIB);
     home = source.thinVolume("thin", "home", GIB);
-    source.overwrite(home, new Extent(0, 1 << 20));
+    source.overwrite(home, new VolumeRange(0, 1 << 20));
     configure(POLICY + COPIES);
     start();
   }
@@ -173,7 +173,7 @@ class ReplicatorTest {
     assertThat(copies())
         .hasSize(count)
         .allMatch(copy ->
-            source.holdsSame(OwnTags.copiedIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
+            source.holdsSame(VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
     assertThat(place.problems().all())
         .singleElement()
         .asString()
@@ -319,7 +319,7 @@ class ReplicatorTest {
 
   /// The line is cut while bytes are on their way.
   private void cutInTheMiddle() throws Exception {
-    source.overwrite(home, new Extent(0, 1 << 20));
+    source.overwrite(home, new VolumeRange(0, 1 << 20));
     place.time.pass(Duration.ofDays(1));
     protect();
     var random =
@@ -338,7 +338,7 @@ class ReplicatorTest {
 
   private List<Volume> half() {
     return backup.contents().volumes().stream()
-        .filter(volume -> OwnTags.isArriving(volume.tags()))
+        .filter(volume -> VolumeTags.isIncompleteCopy(volume.tags()))
         .toList();
   }
 
@@ -350,7 +350,7 @@ class ReplicatorTest {
     protect();
     for (int day = 1; day <= 250; day++) {
       if (random.nextInt(12) == 0) {
-        source.overwrite(home, new Extent(random.nextInt(40) * 65536L, 65536));
+        source.overwrite(home, new VolumeRange(random.nextInt(40) * 65536L, 65536));
       }
       nextDay();
       source.contents().volumes().stream()
@@ -386,7 +386,7 @@ class ReplicatorTest {
     } catch (MemorySystem.Crash crash) {
       place.restart();
       start();
-    } catch (StorageFailure | RuntimeException failure) {
+    } catch (StorageSystemException | RuntimeException failure) {
       assertThat(failure).hasMessageNotContaining("null"); // the loop tells it
     } finally {
       source.reliable();
@@ -406,7 +406,7 @@ class ReplicatorTest {
     keep(made, 3, day -> day.getYear() + "/" + day.getMonthValue(), wanted);
     var there = new TreeSet<String>();
     for (var copy : copies()) {
-      var snapshot = OwnTags.copiedIn(copy.tags()).orElseThrow();
+      var snapshot = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
       there.add(snapshot);
       if (source.contents().volume(snapshot).isPresent()) {
         assertThat(source.holdsSame(snapshot, backup, copy.uuid())).isTrue();
@@ -447,7 +447,7 @@ class ReplicatorTest {
 
     assertThat(backup.contents().volumes())
         .hasSize(2)
-        .filteredOn(copy -> !OwnTags.isOfPolicy(copy.tags()))
+        .filteredOn(copy -> !VolumeTags.hasPolicy(copy.tags()))
         .extracting(Volume::uuid)
         .containsExactly(used);
   }

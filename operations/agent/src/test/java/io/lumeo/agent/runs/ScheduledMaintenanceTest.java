@@ -16,11 +16,11 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
 import io.lumeo.testing.ScriptedCommands;
@@ -220,7 +220,7 @@ class ScheduledMaintenanceTest {
 
     var good =
         new ActionResult.Done(
-            new Outcome("", Outcome.Result.DONE, List.of(), List.of(), List.of()));
+            new PlanOutcome("", PlanOutcome.Result.DONE, List.of(), List.of(), List.of()));
     assertThat(List.<ActionResult>of(good, new ActionResult.Failed("damaged", false)))
         .extracting(other -> {
           var report = new RunReport();
@@ -368,7 +368,7 @@ class ScheduledMaintenanceTest {
 
   @Test
   void anInspectionThatFindsNothingToCheckProvesNothing() {
-    assertThat(new Inspection(List.of(), List.of()).passed()).isFalse();
+    assertThat(new InspectionReport(List.of(), List.of()).passed()).isFalse();
   }
 
   @Test
@@ -461,11 +461,11 @@ class ScheduledMaintenanceTest {
             .trim()
             .getFirst();
 
-    system.setHealth("thin", new Health(Health.State.DEGRADED, "thin has lost one of its copies"));
+    system.setHealth("thin", new HealthStatus(HealthStatus.State.DEGRADED, "thin has lost one of its copies"));
     assertThat(TrimRun.run(context(), weekly, List.of(home)).detail())
         .contains("lost one of its copies");
     assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);
-    system.setHealth("thin", Health.ok());
+    system.setHealth("thin", HealthStatus.ok());
     assertThat(TrimRun.run(context(), weekly, List.of(home)).report().result())
         .isEqualTo(RunRecord.Result.DONE);
   }

@@ -21,15 +21,15 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
@@ -136,11 +136,11 @@ class SnapshotSchedulerTest {
         """);
   }
 
-  private List<Volume> snapshots() throws StorageFailure {
+  private List<Volume> snapshots() throws StorageSystemException {
     return VolumeSelection.snapshotVolumes(system.inventory()).toList();
   }
 
-  private List<String> names() throws StorageFailure {
+  private List<String> names() throws StorageSystemException {
     return snapshots().stream().map(Volume::name).toList();
   }
 
@@ -192,7 +192,7 @@ class SnapshotSchedulerTest {
 
     assertThat(snapshots())
         .hasSize(5)
-        .filteredOn(snapshot -> !OwnTags.isOfPolicy(snapshot.tags()))
+        .filteredOn(snapshot -> !VolumeTags.hasPolicy(snapshot.tags()))
         .extracting(Volume::uuid)
         .containsExactlyInAnyOrderElementsOf(uuids);
     assertThat(place.results("snapshot.release"))
@@ -279,7 +279,7 @@ class SnapshotSchedulerTest {
     runNightly(protection, terms, 5);
     var until =
         system.inventory().volumes().stream()
-            .flatMap(volume -> OwnTags.trashedUntilIn(volume.tags()).stream())
+            .flatMap(volume -> VolumeTags.trashedUntilIn(volume.tags()).stream())
             .toList();
     assertThat(until).containsExactly(Instant.parse("2026-03-05T04:00:00Z"));
   }
@@ -379,7 +379,7 @@ class SnapshotSchedulerTest {
   private RunReport run(boolean isDry, ResolvedPolicy terms, RunKey key, Set<String> volumes)
       throws Exception {
     return new SnapshotRun(place.on(host(), isDry), terms, key.scheduledAt())
-        .run(new TreeSet<>(volumes), system.outline());
+        .run(new TreeSet<>(volumes), system.basicInventory());
   }
 
   @Test
@@ -610,25 +610,25 @@ class SnapshotSchedulerTest {
   void aGroupIsOnePlanWhereThePoolsTakeSnapshotsAtOneInstant() throws Exception {
     var applied = new ArrayList<Change>();
     var able =
-        new ForwardingSystem(system) {
+        new ForwardingStorageSystem(system) {
           @Override
-          public Inventory outline() throws StorageFailure {
+          public Inventory basicInventory() throws StorageSystemException {
             var seen = system.inventory();
-            var can = Set.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
+            var can = Set.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
             var pools = seen.pools().stream().map(it -> JsonRecordMapper.with(it, "capabilities", can));
             return JsonRecordMapper.with(seen, "pools", pools.toList());
           }
 
           @Override
-          public Plan planFromLastLook(Change change) throws StorageFailure {
+          public Plan planFromCachedState(Change change) throws StorageSystemException {
             var first = ((Change.CreateSnapshots) change).snapshots().getFirst();
             return JsonRecordMapper.with(system.plan(first), "change", change);
           }
 
           @Override
-          public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
             applied.add(plan.change());
-            var outcomes = new ArrayList<Outcome>();
+            var outcomes = new ArrayList<PlanOutcome>();
             for (var one : ((Change.CreateSnapshots) plan.change()).snapshots()) {
               outcomes.add(system.apply(system.plan(one), progress));
             }
@@ -688,7 +688,7 @@ class SnapshotSchedulerTest {
   void aRunThatFailsLeavesTheGroupOfAnotherRunOfTheSameSecond() throws Exception {
     var policy = together().getFirst();
     var now = place.time.instant();
-    var seenByBoth = system.outline();
+    var seenByBoth = system.basicInventory();
     run(false, policy, new RunKey("pair", now), Set.of(home, mail));
     var group = names();
 
@@ -914,7 +914,7 @@ class SnapshotSchedulerTest {
             refusal("kind: thin", "raw", "raw does not support thin snapshots"));
     assertThat(choices).allMatch(SnapshotChoice.Refused.class::isInstance);
 
-    system.setSelfExtension("thin", new Pool.SelfExtension(70, 20, true, null));
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 8 * GIB);
     system.write(mail, 10 * GIB);
     for (var i = 0; i < 20; i++) {
@@ -1034,7 +1034,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     assertThatThrownBy(() -> protection().round(terms))
-        .isInstanceOf(StorageFailure.Unreachable.class);
+        .isInstanceOf(StorageSystemException.Unreachable.class);
     system.reliable();
     place.time.pass(Duration.ofMinutes(10));
     protection().round(terms);
@@ -1105,7 +1105,7 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     for (var minute = 0; minute < 5; minute++) {
-      assertThatThrownBy(() -> protection.round(terms, seen)).isInstanceOf(StorageFailure.class);
+      assertThatThrownBy(() -> protection.round(terms, seen)).isInstanceOf(StorageSystemException.class);
       place.time.pass(Duration.ofMinutes(1));
     }
     assertThat(hooks).containsExactly("/bin/go");
@@ -1234,7 +1234,7 @@ class SnapshotSchedulerTest {
     }
     var trashed =
         system.inventory().volumes().stream()
-            .filter(volume -> OwnTags.isInTrash(volume.tags()))
+            .filter(volume -> VolumeTags.isInTrash(volume.tags()))
             .findFirst()
             .orElseThrow();
     system.apply(
@@ -1259,7 +1259,7 @@ class SnapshotSchedulerTest {
     runNightly(protection, terms, 5);
     var gone =
         system.inventory().volumes().stream()
-            .filter(volume -> OwnTags.isInTrash(volume.tags()))
+            .filter(volume -> VolumeTags.isInTrash(volume.tags()))
             .findFirst()
             .orElseThrow()
             .uuid();
@@ -1415,7 +1415,7 @@ class SnapshotSchedulerTest {
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     assertThatThrownBy(
             () -> restores.files(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.Unreachable.class);
+        .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThat(place.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);
   }

@@ -13,7 +13,7 @@ import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.process.ClockWatch;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.MemorySystem;
@@ -130,7 +130,7 @@ class TenYearsTest {
     }
 
     /// Names of the snapshots there are.
-    Set<String> present() throws StorageFailure {
+    Set<String> present() throws StorageSystemException {
       var names = new TreeSet<String>();
       VolumeSelection.snapshotVolumes(system.inventory())
           .forEach(volume -> names.add(volume.name()));
@@ -236,7 +236,7 @@ class TenYearsTest {
                 .run(
                     VolumeSelection.uuids(
                         history.terms.volumes("host", history.system.inventory())),
-                    history.host.system().outline());
+                    history.host.system().basicInventory());
     var deleted = new RetentionRun(dry).runAfter(made, history.terms);
     var foretold = new TreeSet<String>();
     for (var line : made.lines()) {

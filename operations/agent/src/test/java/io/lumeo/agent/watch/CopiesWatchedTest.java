@@ -11,7 +11,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import java.io.IOException;
@@ -106,7 +106,7 @@ class CopiesWatchedTest {
   }
 
   @Test
-  void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageFailure {
+  void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageSystemException {
     var backup =
         new MemorySystem("backup", place.time)
             .group("vg1", 100 * GIB)

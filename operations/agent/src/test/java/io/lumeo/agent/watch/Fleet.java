@@ -10,23 +10,23 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.SampleTraits;
@@ -55,9 +55,9 @@ public final class Fleet {
   public long poolBytes = 100 * GIB;
   public long poolUsedBytes = 50 * GIB;
   long metadataUsedBytes = GIB / 10;
-  Health poolHealth = Health.ok();
+  HealthStatus poolHealth = HealthStatus.ok();
   boolean isInventoryCheap;
-  public Pool.@Nullable SelfExtension selfExtension;
+  public Pool.@Nullable AutoExtendRule selfExtension;
   public final List<Volume> volumes = new ArrayList<>();
 
   /// What its snapshots hold alone; null when that cannot be read.
@@ -83,7 +83,7 @@ public final class Fleet {
   }
 
   public static Volume thin(String name) {
-    return volume(name, POOL, Volume.Kind.THIN, 20 * GIB, new Usage(20 * GIB, 5 * GIB), null);
+    return volume(name, POOL, Volume.Kind.THIN, 20 * GIB, new SpaceUsage(20 * GIB, 5 * GIB), null);
   }
 
   /// The same as a snapshot that a policy has made.
@@ -114,8 +114,8 @@ public final class Fleet {
         true,
         true,
         false,
-        new FileSystem("ext4", "fs", "/srv/" + name, new Usage(10 * GIB, usedBytes)),
-        Health.ok(),
+        new FileSystemInfo("ext4", "fs", "/srv/" + name, new SpaceUsage(10 * GIB, usedBytes)),
+        HealthStatus.ok(),
         Set.of());
   }
 
@@ -126,7 +126,7 @@ public final class Fleet {
         GROUP,
         Volume.Kind.CLASSIC_SNAPSHOT,
         10 * GIB,
-        new Usage(2 * GIB, usedBytes),
+        new SpaceUsage(2 * GIB, usedBytes),
         new Made(origin, createdAt));
   }
 
@@ -136,7 +136,7 @@ public final class Fleet {
         POOL,
         Volume.Kind.THIN_SNAPSHOT,
         20 * GIB,
-        new Usage(20 * GIB, 5 * GIB),
+        new SpaceUsage(20 * GIB, 5 * GIB),
         new Made(origin, createdAt));
   }
 
@@ -147,7 +147,7 @@ public final class Fleet {
       String pool,
       Volume.Kind kind,
       long size,
-      @Nullable Usage data,
+      @Nullable SpaceUsage data,
       @Nullable Made made) {
     return new Volume(
         name + "-uuid",
@@ -164,8 +164,8 @@ public final class Fleet {
         false,
         false,
         null,
-        Health.ok(),
-        made == null ? EnumSet.noneOf(Capability.class) : EnumSet.of(Capability.TRASH));
+        HealthStatus.ok(),
+        made == null ? EnumSet.noneOf(StorageCapability.class) : EnumSet.of(StorageCapability.TRASH));
   }
 
   public static Volume tagged(Volume volume, Set<String> tags) {
@@ -195,13 +195,13 @@ public final class Fleet {
             "vg0",
             SampleTraits.VOLUME_GROUP,
             null,
-            new Usage(groupGib * GIB, groupUsedGib * GIB),
+            new SpaceUsage(groupGib * GIB, groupUsedGib * GIB),
             null,
             4 << 20,
             7,
             null,
             new TreeSet<>(),
-            Health.ok(),
+            HealthStatus.ok(),
             Set.of());
     var pool =
         new Pool(
@@ -209,8 +209,8 @@ public final class Fleet {
             "thin",
             SampleTraits.THIN_POOL,
             GROUP,
-            new Usage(poolBytes, poolUsedBytes),
-            new Usage(GIB, metadataUsedBytes),
+            new SpaceUsage(poolBytes, poolUsedBytes),
+            new SpaceUsage(GIB, metadataUsedBytes),
             64 << 10,
             7,
             selfExtension,
@@ -257,16 +257,16 @@ public final class Fleet {
       boolean isInventoryCheap)
       implements StorageSystem {
     @Override
-    public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+    public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
       if (spaces == null) {
-        throw new StorageFailure.CommandFailed("thin_ls on %s is not there".formatted(name));
+        throw new StorageSystemException.CommandFailed("thin_ls on %s is not there".formatted(name));
       }
       return spaces;
     }
 
     @Override
-    public CheckResult diagnose(Function<Inventory, Advisor> advisors) {
-      return new CheckResult(
+    public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) {
+      return new HealthCheckResult(
           new Inventory(name, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()), problems);
     }
 
@@ -297,22 +297,22 @@ public final class Fleet {
     }
 
     @Override
-    public Outcome apply(Plan plan, ProgressMonitor progress) {
+    public PlanOutcome apply(Plan plan, ProgressMonitor progress) {
       throw asked();
     }
 
     @Override
-    public List<UnfinishedPlan> unfinished() {
+    public List<UnfinishedPlan> unfinishedPlans() {
       throw asked();
     }
 
     @Override
-    public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) {
+    public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) {
       throw asked();
     }
 
     @Override
-    public Inspection inspect(InspectionRequest request, ProgressMonitor progress) {
+    public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) {
       throw asked();
     }
   }

@@ -7,7 +7,7 @@ import io.lumeo.agent.LvmHosts;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Instant;
 import java.util.Optional;
@@ -36,14 +36,14 @@ class KernelDisksTest {
   }
 
   @Test
-  void countersAreThoseOfTheVolumeAndNotOfWhatLiesBelowIt() throws StorageFailure {
+  void countersAreThoseOfTheVolumeAndNotOfWhatLiesBelowIt() throws StorageSystemException {
     var read = disks.read(Fleet.host("db1").setup(host, LvmHosts.DEVICES), NOW);
     assertThat(read).containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ");
     assertThat(read.values().iterator().next().reads()).isEqualTo(10);
   }
 
   @Test
-  void devicesAreAskedForAgainOnlyWhenThereAreOthers() throws StorageFailure {
+  void devicesAreAskedForAgainOnlyWhenThereAreOthers() throws StorageSystemException {
     var setup = Fleet.host("db1").setup(host, LvmHosts.DEVICES);
     disks.read(setup, NOW);
     assertThat(host.ran()).isEqualTo(disks.questions(setup, true));
@@ -58,7 +58,7 @@ class KernelDisksTest {
   }
 
   @Test
-  void aSystemWithoutBlockDevicesIsNotAsked() throws StorageFailure {
+  void aSystemWithoutBlockDevicesIsNotAsked() throws StorageSystemException {
     var images = Fleet.host("images").setup(host, Optional.empty());
     assertThat(disks.questions(images, true)).isEmpty();
     assertThat(disks.read(images, NOW)).isEmpty();
@@ -86,7 +86,7 @@ class KernelDisksTest {
 
   private void assertFails(ScriptedCommands commands, String why) {
     assertThatThrownBy(() -> disks.read(Fleet.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
-        .isInstanceOf(StorageFailure.class)
+        .isInstanceOf(StorageSystemException.class)
         .hasMessageContaining(why);
   }
 }

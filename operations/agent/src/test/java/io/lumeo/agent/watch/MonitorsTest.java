@@ -9,10 +9,10 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,9 +46,9 @@ class MonitorsTest {
     database.close();
   }
 
-  private Map<String, DiskCounters> counters() throws StorageFailure {
+  private Map<String, DiskCounters> counters() throws StorageSystemException {
     if (!mute.isEmpty()) {
-      throw new StorageFailure.TimedOut(mute);
+      throw new StorageSystemException.TimedOut(mute);
     }
     return Map.copyOf(counters);
   }
@@ -78,14 +78,14 @@ class MonitorsTest {
         List.of(
             new UsageSample(
                 Fleet.POOL,
-                new Usage(100 * Fleet.GIB, 60 * Fleet.GIB),
-                new Usage(Fleet.GIB, 7),
-                Health.ok()),
+                new SpaceUsage(100 * Fleet.GIB, 60 * Fleet.GIB),
+                new SpaceUsage(Fleet.GIB, 7),
+                HealthStatus.ok()),
             new UsageSample(
                 "snap-uuid",
-                new Usage(10, 10),
+                new SpaceUsage(10, 10),
                 null,
-                new Health(Health.State.INVALID, "it overflowed")));
+                new HealthStatus(HealthStatus.State.INVALID, "it overflowed")));
     monitors.look(host.seen(START, fresher));
     samples.flush();
     assertThat(last(Fleet.POOL, Measure.DATA_USED)).isEqualTo(60.0 * Fleet.GIB);

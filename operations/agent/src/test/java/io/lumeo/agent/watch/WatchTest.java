@@ -25,7 +25,7 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.ServerSocket;
@@ -185,11 +185,11 @@ class WatchTest {
       station.hosts.add(host);
       station.poll();
 
-      host.poolHealth = new Health(Health.State.FAILED, "no leader");
+      host.poolHealth = new HealthStatus(HealthStatus.State.FAILED, "no leader");
       station.watch.look(host.seen(station.now));
       assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.CRITICAL);
 
-      host.poolHealth = Health.ok();
+      host.poolHealth = HealthStatus.ok();
       station.watch.look(host.seen(station.now));
       assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
     }

@@ -11,10 +11,10 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,13 +59,13 @@ public final class Observations {
     var host = Map.of("host", inventory.system());
     observations.see(Metric.HOST_UP, host, 1);
     observations.see(Metric.INVENTORY_AGE_SECONDS, host, seconds(inventory.takenAt(), now));
-    current.pools().stream().filter(pool -> !pool.repeatsAnother()).forEach(observations::pool);
+    current.pools().stream().filter(pool -> !pool.sharesAllSpace()).forEach(observations::pool);
     observations.volumes(current.volumes());
     return List.copyOf(observations.seen);
   }
 
   /// The samples for the problems that health checks found.
-  public static List<Observation> ofChecks(CheckResult checks) {
+  public static List<Observation> ofChecks(HealthCheckResult checks) {
     var inventory = checks.inventory();
 
     var merged = new LinkedHashMap<List<?>, Observation>();
@@ -227,7 +227,7 @@ public final class Observations {
   }
 
   private static long nextStepBytes(Pool pool) {
-    var rule = pool.selfExtension();
+    var rule = pool.autoExtend();
     return rule == null ? 0 : pool.data().sizeBytes() / 100 * rule.stepPercent();
   }
 
@@ -256,8 +256,8 @@ public final class Observations {
       var flag = Metric.THIN_POOL_STATE.of(with(labels, "state", each), each.equals(state));
       seen.add(flag.about(subject).because(each.equals(state) ? pool.health().reason() : ""));
     }
-    var rule = pool.selfExtension();
-    see(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, labels, rule != null && !rule.watched() ? 1 : 0);
+    var rule = pool.autoExtend();
+    see(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, labels, rule != null && !rule.monitored() ? 1 : 0);
   }
 
   private double virtualBytes(Pool pool, boolean withSnapshots) {
@@ -288,7 +288,7 @@ public final class Observations {
   /// On Ceph, snapshots of two volumes can have the same stored name. Series must be unique, so
   /// these are labeled `VOLUME@SNAPSHOT`.
   private void volumes(List<Volume> volumes) {
-    var names = new NameResolver(inventory);
+    var names = new VolumeNameResolver(inventory);
     var counts =
         volumes.stream()
             .collect(
@@ -316,7 +316,7 @@ public final class Observations {
     }
 
     var isClassic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
-    if (isClassic && OwnTags.isInTrash(volume.tags())) {
+    if (isClassic && VolumeTags.isInTrash(volume.tags())) {
       return; // a trashed snapshot needs no alert when it fills or overflows
     }
     var data = volume.data();
@@ -328,7 +328,7 @@ public final class Observations {
       }
     }
     if (isClassic) {
-      see(Metric.SNAPSHOT_INVALID, labels, volume.health().state() == Health.State.INVALID ? 1 : 0);
+      see(Metric.SNAPSHOT_INVALID, labels, volume.health().state() == HealthStatus.State.INVALID ? 1 : 0);
     }
     var fileSystem = volume.fileSystem();
     if (fileSystem != null && fileSystem.usage() != null && fileSystem.mountPoint() != null) {

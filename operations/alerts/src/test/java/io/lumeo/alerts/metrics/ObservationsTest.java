@@ -11,11 +11,11 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,7 +84,7 @@ class ObservationsTest {
   void aPoolThatRepeatsAnotherIsNotWarnedOfAgain() {
     var host = Inventories.db1();
     var whole = host.pool("lumeo-uuid").orElseThrow();
-    var traits = JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.Sharing.ALL_SPACE);
+    var traits = JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.SpaceSharing.ALL_SPACE);
     var part = JsonRecordMapper.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
 
     assertThat(Observations.of(JsonRecordMapper.with(host, "pools", List.of(whole, part)), List.of(), NOW))
@@ -113,7 +113,7 @@ class ObservationsTest {
 
   private static Volume inTrash(Volume volume) {
     var tags = new TreeSet<>(volume.tags());
-    tags.add(OwnTags.trash(volume.name()));
+    tags.add(VolumeTags.trash(volume.name()));
     return volume.withTags(tags);
   }
 
@@ -136,14 +136,14 @@ class ObservationsTest {
         List.of(
             new UsageSample(
                 "pool-uuid",
-                new Usage(50 * Inventories.GIB, 49 * Inventories.GIB),
+                new SpaceUsage(50 * Inventories.GIB, 49 * Inventories.GIB),
                 null,
-                new Health(Health.State.READ_ONLY, "metadata is full")),
+                new HealthStatus(HealthStatus.State.READ_ONLY, "metadata is full")),
             new UsageSample(
                 "root-snap-uuid",
-                new Usage(2 * Inventories.GIB, 2 * Inventories.GIB),
+                new SpaceUsage(2 * Inventories.GIB, 2 * Inventories.GIB),
                 null,
-                new Health(Health.State.INVALID, "overflowed")));
+                new HealthStatus(HealthStatus.State.INVALID, "overflowed")));
     var seen = new Seen();
     seen.last =
         Evaluator.evaluate(
@@ -168,10 +168,10 @@ class ObservationsTest {
     "INVALID, false, failed",
     "FAILED, false, failed"
   })
-  void aPoolIsInOneState(Health.State health, boolean missing, String state) {
+  void aPoolIsInOneState(HealthStatus.State health, boolean missing, String state) {
     var inventory =
         Inventories.of(
-            new Health(health, "x"), new Pool.SelfExtension(80, 20, false, null), missing);
+            new HealthStatus(health, "x"), new Pool.AutoExtendRule(80, 20, false, null), missing);
     var seen = Observations.of(inventory, List.of(), NOW);
     var ones =
         seen.stream()

@@ -6,7 +6,7 @@ import io.lumeo.configuration.syntax.Scalars;
 import io.lumeo.configuration.syntax.Section;
 import io.lumeo.configuration.syntax.Shape;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HostShell;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,11 +24,11 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   public static final Shape<HostSettings> SHAPE = kinds();
 
-  /// Returns the plug-in systems that [this host is configured for][StorageDriver#isOnThisHost].
+  /// Returns the plug-in systems that [this host is configured for][StorageDriver#isConfiguredLocally].
   public static List<HostSettings> onThisHost() {
     return ServiceLoader.load(StorageDriver.class).stream()
         .map(ServiceLoader.Provider::get)
-        .filter(StorageDriver::isOnThisHost)
+        .filter(StorageDriver::isConfiguredLocally)
         .map(driver -> new HostSettings(driver.kind(), new Provided(driver, Map.of())))
         .toList();
   }
@@ -37,12 +37,12 @@ public record HostSettings(String name, Location location) {
   public boolean standsFor(HostSettings found) {
     return location instanceof Provided(var driver, var options)
         && driver.kind().equals(found.location.kind())
-        && driver.isThatOfThisHost(options);
+        && driver.matchesLocalSystem(options);
   }
 
   /// Returns the command target: the system's directory if it has one, otherwise these options.
-  public CommandTarget commandTarget(List<String> options) {
-    return new CommandTarget(
+  public RemedyTarget commandTarget(List<String> options) {
+    return new RemedyTarget(
         location
             .selectingDirectory()
             .map(directory -> List.of("--dir", directory.toString()))
@@ -53,7 +53,7 @@ public record HostSettings(String name, Location location) {
   /// Returns the command target that selects the system by name.
   ///
   /// @param configurationOptions the options that select its configuration
-  public CommandTarget namedTarget(List<String> configurationOptions) {
+  public RemedyTarget namedTarget(List<String> configurationOptions) {
     var options = new ArrayList<>(List.of("--host", name));
     options.addAll(configurationOptions);
     return commandTarget(options);

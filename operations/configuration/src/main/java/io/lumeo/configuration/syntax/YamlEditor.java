@@ -3,7 +3,7 @@ package io.lumeo.configuration.syntax;
 import static io.lumeo.common.text.YamlWriter.flow;
 
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -59,8 +59,8 @@ public record YamlEditor(SourceText source) {
 
   /// Sets a key of a mapping, creating missing parents.
   ///
-  /// @throws StorageFailure.Refused if the edit would affect other values
-  public YamlEditor set(List<Object> path, Object value) throws StorageFailure.Refused {
+  /// @throws StorageSystemException.Refused if the edit would affect other values
+  public YamlEditor set(List<Object> path, Object value) throws StorageSystemException.Refused {
     var key = (String) path.getLast();
     var parentPath = path.subList(0, path.size() - 1);
     if (!parentPath.isEmpty() && get(parentPath).isEmpty()) {
@@ -77,9 +77,9 @@ public record YamlEditor(SourceText source) {
 
   /// Adds a mapping at the end of a list.
   ///
-  /// @throws StorageFailure.Refused if the edit would affect other values
+  /// @throws StorageSystemException.Refused if the edit would affect other values
   public YamlEditor append(List<Object> path, Map<String, Object> item)
-      throws StorageFailure.Refused {
+      throws StorageSystemException.Refused {
     var list = collection(path);
     var indent = "\n" + " ".repeat(list.column + 2);
     var text =
@@ -91,8 +91,8 @@ public record YamlEditor(SourceText source) {
 
   /// Removes an item of a list.
   ///
-  /// @throws StorageFailure.Refused if the edit would affect other values
-  public YamlEditor remove(List<Object> path, int index) throws StorageFailure.Refused {
+  /// @throws StorageSystemException.Refused if the edit would affect other values
+  public YamlEditor remove(List<Object> path, int index) throws StorageSystemException.Refused {
     var list = collection(path);
     var items = list.children;
     if (items.size() == 1) {
@@ -143,7 +143,7 @@ public record YamlEditor(SourceText source) {
     return map.entrySet().stream().map(e -> e.getKey() + ": " + flow(e.getValue())).toList();
   }
 
-  private Node collection(List<Object> path) throws StorageFailure.Refused {
+  private Node collection(List<Object> path) throws StorageSystemException.Refused {
     var settings = LoadSettings.builder().build();
     var events = new ParserImpl(settings, new StreamReader(settings, source.text()));
     var node = Optional.<Node>empty();
@@ -184,7 +184,7 @@ public record YamlEditor(SourceText source) {
   // --- the data
 
   private YamlEditor verified(String text, List<Object> path, Consumer<Object> edit)
-      throws StorageFailure.Refused {
+      throws StorageSystemException.Refused {
     var expected = data().orElseThrow();
     var target = expected;
     for (var step : path) {
@@ -198,8 +198,8 @@ public record YamlEditor(SourceText source) {
     return edited;
   }
 
-  private StorageFailure.Refused refusal() {
-    return new StorageFailure.Refused(
+  private StorageSystemException.Refused refusal() {
+    return new StorageSystemException.Refused(
         "cannot edit %s without affecting other values, possibly because of a YAML alias"
             .formatted(source.file()),
         RemedyAction.APPLY_CONFIG.of().withInstruction("edit the file and run '{command}'"));

@@ -13,8 +13,8 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class Doctor {
   ///
   /// @param advisor the advisor for the diagnosed inventory
   /// @param rules the rules with their configured thresholds
-  public static Examination examine(CheckResult diagnosis, Advisor advisor, List<Rule> rules) {
+  public static Examination examine(HealthCheckResult diagnosis, RemedyAdvisor advisor, List<Rule> rules) {
     var inventory = diagnosis.inventory();
     var now = inventory.takenAt();
     var seen = new ArrayList<Observation>(Observations.of(inventory, List.of(), now));
@@ -47,7 +47,7 @@ public final class Doctor {
   }
 
   /// Adds the results of the system-independent checks to the system's own.
-  public static CheckResult withCommonChecks(CheckResult diagnosis, Advisor advisor) {
+  public static HealthCheckResult withCommonChecks(HealthCheckResult diagnosis, RemedyAdvisor advisor) {
     var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();
     return JsonRecordMapper.with(
@@ -80,7 +80,7 @@ public final class Doctor {
   private static List<Gauge> gauges(Inventory inventory, StatusBoard limits) {
     var gauges = new ArrayList<Gauge>();
     for (var pool : inventory.pools()) {
-      if (pool.isThin() && !pool.repeatsAnother()) {
+      if (pool.isThin() && !pool.sharesAllSpace()) {
         var name = inventory.nameOf(pool);
         gauges.add(Gauge.of(name + " data", pool.data(), limits.poolData()));
         var metadata = pool.metadata();

@@ -1,7 +1,7 @@
 package io.lumeo.reports.doctor;
 
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import java.util.Objects;
 
 /// A usage level with its warning and critical thresholds, all from 0 to 1.
@@ -10,7 +10,7 @@ import java.util.Objects;
 
 public record Gauge(String label, double ratio, double warning, double critical) {
   /// Where a rule is turned off, its level is "full".
-  static Gauge of(String label, Usage usage, Thresholds levels) {
+  static Gauge of(String label, SpaceUsage usage, Thresholds levels) {
     return new Gauge(
         label,
         usage.ratio(),

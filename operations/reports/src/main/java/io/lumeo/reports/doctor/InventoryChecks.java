@@ -10,10 +10,10 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
 import java.util.Comparator;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The checks that need only an inventory, and so hold for every system.
-record InventoryChecks(Advisor advisor, ProblemCollector problems) {
+record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   /// A file system above this usage will soon need an extension.
   private static final double WANTS_TO_GROW = 0.70;
 
@@ -58,7 +58,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   private void snapshotsRefused(Pool pool) {
     var state = pool.health().state();
     if (pool.parent() != null
-        && (state == Health.State.OK || state == Health.State.DEGRADED)
+        && (state == HealthStatus.State.OK || state == HealthStatus.State.DEGRADED)
         && SnapshotAdmission.thin(pool) instanceof Admission.Refused refused
         && advisor.inventory().volumes().stream().anyMatch(any -> any.pool().equals(pool.uuid()))) {
       problems.add(
@@ -86,7 +86,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   }
 
   private void leftOver(Volume volume) {
-    OwnTags.trashedUntilIn(volume.tags())
+    VolumeTags.trashedUntilIn(volume.tags())
         .filter(until -> until.isBefore(advisor.inventory().takenAt()))
         .ifPresent(until ->
             problems.add(
@@ -95,7 +95,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
                 "%s is still in the trash, although it expired at %s"
                     .formatted(name(volume), until),
                 advisor.propose(new Change.Purge(volume.uuid()))));
-    if (volume.tags().contains(OwnTags.VERIFY)) {
+    if (volume.tags().contains(VolumeTags.VERIFY)) {
       problems.add(
           ProblemCode.INSPECTION_LEFT,
           volume,
@@ -109,7 +109,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   private void age(Volume snapshot) {
     var created = snapshot.createdAt();
     if (created == null
-        || snapshot.tags().stream().anyMatch(tag -> tag.startsWith(OwnTags.hold("")))) {
+        || snapshot.tags().stream().anyMatch(tag -> tag.startsWith(VolumeTags.hold("")))) {
       return;
     }
     var age = Duration.between(created, advisor.inventory().takenAt());
@@ -120,10 +120,10 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
           ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
           snapshot,
           "snapshot %s has a creation time in the future: %s".formatted(name(snapshot), created),
-          List.of(advisor.look("timedatectl")));
+          List.of(advisor.inspect("timedatectl")));
     } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
-        && state != Health.State.INVALID
-        && state != Health.State.FAILED) {
+        && state != HealthStatus.State.INVALID
+        && state != HealthStatus.State.FAILED) {
       problems.add(
           ProblemCode.SNAPSHOT_OLD,
           snapshot,

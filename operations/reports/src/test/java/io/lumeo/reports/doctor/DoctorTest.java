@@ -22,9 +22,9 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
 import java.time.Duration;
 import java.time.Instant;
@@ -158,27 +158,27 @@ class DoctorTest {
             CRITICAL,
             "vg/pool",
             host ->
-                host.poolHealth(Health.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
+                host.poolHealth(HealthStatus.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
             "given up",
             "repair-lvm-pool vg/pool"),
         row(
             ProblemCode.POOL_READ_ONLY,
             CRITICAL,
             "vg/pool",
-            host -> host.poolMetadata(0.97).poolHealth(Health.State.READ_ONLY, "takes no writes"),
+            host -> host.poolMetadata(0.97).poolHealth(HealthStatus.State.READ_ONLY, "takes no writes"),
             "takes no writes",
             "extend-pool-metadata vg/pool 256M"),
         row(
             ProblemCode.POOL_NEEDS_CHECK,
             CRITICAL,
             "vg/pool",
-            host -> host.needsCheck().poolHealth(Health.State.READ_ONLY, "needs a check"),
+            host -> host.needsCheck().poolHealth(HealthStatus.State.READ_ONLY, "needs a check"),
             "needs a check"),
         row(
             ProblemCode.POOL_OUT_OF_SPACE,
             CRITICAL,
             "vg/pool",
-            host -> host.poolHealth(Health.State.OUT_OF_SPACE, "out of data space"),
+            host -> host.poolHealth(HealthStatus.State.OUT_OF_SPACE, "out of data space"),
             "out of data space",
             "extend-pool-data vg/pool 48G"),
         row(
@@ -186,7 +186,7 @@ class DoctorTest {
             CRITICAL,
             "vg/pool",
             host ->
-                host.needsCheck().poolHealth(Health.State.DEGRADED, "the metadata need a check"),
+                host.needsCheck().poolHealth(HealthStatus.State.DEGRADED, "the metadata need a check"),
             "need a check"),
         row(
             ProblemCode.VOLUME_DEGRADED,
@@ -194,13 +194,13 @@ class DoctorTest {
             "vg/pool",
             host ->
                 host.poolHealth(
-                    Health.State.DEGRADED, "a device is missing; run `lvconvert --repair vg/pool`"),
+                    HealthStatus.State.DEGRADED, "a device is missing; run `lvconvert --repair vg/pool`"),
             "a device is missing"),
         row(
             ProblemCode.POOL_INACTIVE,
             INFO,
             "vg/pool",
-            host -> host.poolHealth(Health.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
+            host -> host.poolHealth(HealthStatus.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
             "inactive"),
         row(
             ProblemCode.TRANSACTION_ID_MISMATCH,
@@ -268,7 +268,7 @@ class DoctorTest {
             ProblemCode.POOL_NOT_MONITORED,
             WARNING,
             "vg/pool",
-            host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
+            host -> host.poolExtendsItself(new Pool.AutoExtendRule(70, 20, false, null)),
             "relies on LVM auto-extend, which is not active",
             "maintain-lvm monitor vg/pool"),
         row(
@@ -339,7 +339,7 @@ class DoctorTest {
             "vg/old",
             host ->
                 host.classic("old", 1)
-                    .change("old", v -> with(v, new Health(Health.State.INVALID, "overflowed"))),
+                    .change("old", v -> with(v, new HealthStatus(HealthStatus.State.INVALID, "overflowed"))),
             "overflowed"),
         row(
             ProblemCode.SNAPSHOT_FULL,
@@ -420,7 +420,7 @@ class DoctorTest {
             CRITICAL,
             "vg/night",
             host ->
-                host.change("night", v -> with(v, new Health(Health.State.FAILED, "merge failed")))
+                host.change("night", v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "merge failed")))
                     .lvm
                     .set("night", "lv_merge_failed", 1),
             "merge failed"));
@@ -433,14 +433,14 @@ class DoctorTest {
             CRITICAL,
             "vg/root",
             host ->
-                host.change("root", v -> with(v, new Health(Health.State.FAILED, "device gone"))),
+                host.change("root", v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "device gone"))),
             "device gone"),
         row(
             ProblemCode.VOLUME_FAILED,
             CRITICAL,
             "vg/root",
             host ->
-                host.change("root", v -> with(v, new Health(Health.State.READ_ONLY, "no writes"))),
+                host.change("root", v -> with(v, new HealthStatus(HealthStatus.State.READ_ONLY, "no writes"))),
             "no writes"),
         row(
             ProblemCode.VOLUME_DEGRADED,
@@ -452,8 +452,8 @@ class DoctorTest {
                     v ->
                         with(
                             v,
-                            new Health(
-                                Health.State.DEGRADED,
+                            new HealthStatus(
+                                HealthStatus.State.DEGRADED,
                                 "a copy lags; `lvchange --refresh vg/root`"))),
             "a copy lags"),
         row(
@@ -556,7 +556,7 @@ class DoctorTest {
                         g.sequence(),
                         null,
                         g.tags(),
-                        new Health(Health.State.DEGRADED, "1 of the devices is missing"),
+                        new HealthStatus(HealthStatus.State.DEGRADED, "1 of the devices is missing"),
                         g.capabilities())),
             "is missing 1 of its devices"),
         row(
@@ -576,7 +576,7 @@ class DoctorTest {
                         g.sequence(),
                         null,
                         g.tags(),
-                        new Health(Health.State.UNKNOWN, "exported; run `vgimport vg`"),
+                        new HealthStatus(HealthStatus.State.UNKNOWN, "exported; run `vgimport vg`"),
                         g.capabilities())),
             "exported"),
         row(
@@ -604,7 +604,7 @@ class DoctorTest {
                         g.traits(),
                         null,
                         g.data(),
-                        new Usage(100, 90),
+                        new SpaceUsage(100, 90),
                         g.unitBytes(),
                         g.sequence(),
                         null,
@@ -766,7 +766,7 @@ class DoctorTest {
   void thatNothingIsWatchedIsToldOnceAndNotOfEachPool() {
     var host =
         new SampleHost()
-            .poolExtendsItself(new Pool.SelfExtension(70, 20, false, null))
+            .poolExtendsItself(new Pool.AutoExtendRule(70, 20, false, null))
             .watching(true, false, 100);
     assertThat(host.examine().findings())
         .extracting(Problem::code)
@@ -801,10 +801,10 @@ class DoctorTest {
 
   @Test
   void ofAGroupThatIsNotOursNothingElseIsSaid() {
-    var exported = new Health(Health.State.UNKNOWN, "exported");
+    var exported = new HealthStatus(HealthStatus.State.UNKNOWN, "exported");
     var host =
         new SampleHost()
-            .poolHealth(Health.State.UNKNOWN, "inactive")
+            .poolHealth(HealthStatus.State.UNKNOWN, "inactive")
             .groupFacts(0)
             .group(g ->
                 new Pool(

@@ -12,8 +12,8 @@ import io.lumeo.lvm.LvmSystem;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.testing.ManyVolumes;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
@@ -36,7 +36,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void whatIsWrongWithTheExampleHostIsFound(String recording) throws StorageFailure {
+  void whatIsWrongWithTheExampleHostIsFound(String recording) throws StorageSystemException {
     var recorded = Transcript.ofLvmHost(recording);
     var host =
         ScriptedCommands.answering(
@@ -74,7 +74,7 @@ class RecordedHostTest {
   }
 
   @Test
-  void twoHundredVolumesAreWell() throws StorageFailure {
+  void twoHundredVolumesAreWell() throws StorageSystemException {
     var examined = examine(system(new ManyVolumes(200)));
     assertThat(examined.findings())
         .extracting(Problem::code)
@@ -86,9 +86,9 @@ class RecordedHostTest {
     assertThat(examined.gauges()).hasSize(4);
   }
 
-  private static Examination examine(LvmSystem system) throws StorageFailure {
-    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
-    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+  private static Examination examine(LvmSystem system) throws StorageSystemException {
+    var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+    var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return Doctor.examine(diagnosis, advisor, Rules.defaults());
   }
 

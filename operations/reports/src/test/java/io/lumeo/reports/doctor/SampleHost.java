@@ -6,14 +6,14 @@ import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.report.SampleReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.CheckResult;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
@@ -42,15 +42,15 @@ final class SampleHost {
   final SampleReport lvm = new SampleReport();
 
   SampleHost() {
-    pools.add(group(new Usage(100 * GIB, 60 * GIB), Health.ok()));
+    pools.add(group(new SpaceUsage(100 * GIB, 60 * GIB), HealthStatus.ok()));
     pools.add(
         pool(
-            new Usage(40 * GIB, 10 * GIB),
-            new Usage(128 * MIB, 8 * MIB),
-            new Pool.SelfExtension(70, 20, true, null),
-            Health.ok()));
-    add(volume("root", Volume.Kind.THICK, "G", 10 * GIB), "/", new Usage(9 * GIB, 4 * GIB));
-    add(volume("data", Volume.Kind.THIN, "P", 30 * GIB), "/srv/data", new Usage(28 * GIB, GIB));
+            new SpaceUsage(40 * GIB, 10 * GIB),
+            new SpaceUsage(128 * MIB, 8 * MIB),
+            new Pool.AutoExtendRule(70, 20, true, null),
+            HealthStatus.ok()));
+    add(volume("root", Volume.Kind.THICK, "G", 10 * GIB), "/", new SpaceUsage(9 * GIB, 4 * GIB));
+    add(volume("data", Volume.Kind.THIN, "P", 30 * GIB), "/srv/data", new SpaceUsage(28 * GIB, GIB));
     volumes.put("night", night());
 
     device("/dev/sda", "vg", 100 * GIB, 40 * GIB, 100 * GIB + 4 * MIB, true, false);
@@ -65,7 +65,7 @@ final class SampleHost {
         night.kind(),
         night.sizeBytes(),
         night.path(),
-        new Usage(30 * GIB, GIB),
+        new SpaceUsage(30 * GIB, GIB),
         "data",
         NOW.minus(Duration.ofDays(1)),
         new TreeSet<>(),
@@ -73,18 +73,18 @@ final class SampleHost {
         false,
         false,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 
-  private static Pool group(Usage data, Health health) {
+  private static Pool group(SpaceUsage data, HealthStatus health) {
     return new Pool(
         "G",
         "vg",
         LvmTraits.volumeGroup("vg"),
         null,
         data,
-        new Usage(MIB, MIB / 10),
+        new SpaceUsage(MIB, MIB / 10),
         4 * MIB,
         7,
         null,
@@ -94,7 +94,7 @@ final class SampleHost {
   }
 
   private static Pool pool(
-      Usage data, @Nullable Usage metadata, Pool.@Nullable SelfExtension self, Health health) {
+      SpaceUsage data, @Nullable SpaceUsage metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
     return new Pool(
         "P",
         "pool",
@@ -127,12 +127,12 @@ final class SampleHost {
         true,
         false,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 
-  private void add(Volume volume, String mountPoint, Usage usage) {
-    volumes.put(volume.uuid(), with(volume, new FileSystem("ext4", "fs", mountPoint, usage)));
+  private void add(Volume volume, String mountPoint, SpaceUsage usage) {
+    volumes.put(volume.uuid(), with(volume, new FileSystemInfo("ext4", "fs", mountPoint, usage)));
     lvm.content(volume.uuid(), volume.sizeBytes(), false, false);
   }
 
@@ -166,19 +166,19 @@ final class SampleHost {
   }
 
   SampleHost groupFree(long bytes) {
-    return group(_ -> group(new Usage(100 * GIB, 100 * GIB - bytes), Health.ok()));
+    return group(_ -> group(new SpaceUsage(100 * GIB, 100 * GIB - bytes), HealthStatus.ok()));
   }
 
-  SampleHost poolHealth(Health.State state, String reason) {
-    return pool(p -> pool(p.data(), p.metadata(), p.selfExtension(), new Health(state, reason)));
+  SampleHost poolHealth(HealthStatus.State state, String reason) {
+    return pool(p -> pool(p.data(), p.metadata(), p.autoExtend(), new HealthStatus(state, reason)));
   }
 
   SampleHost poolData(double ratio) {
     return pool(p ->
         pool(
-            new Usage(40 * GIB, (long) Math.ceil(40 * GIB * ratio)),
+            new SpaceUsage(40 * GIB, (long) Math.ceil(40 * GIB * ratio)),
             p.metadata(),
-            p.selfExtension(),
+            p.autoExtend(),
             p.health()));
   }
 
@@ -186,12 +186,12 @@ final class SampleHost {
     return pool(p ->
         pool(
             p.data(),
-            new Usage(128 * MIB, (long) Math.ceil(128 * MIB * ratio)),
-            p.selfExtension(),
+            new SpaceUsage(128 * MIB, (long) Math.ceil(128 * MIB * ratio)),
+            p.autoExtend(),
             p.health()));
   }
 
-  SampleHost poolExtendsItself(Pool.@Nullable SelfExtension rule) {
+  SampleHost poolExtendsItself(Pool.@Nullable AutoExtendRule rule) {
     return pool(p -> pool(p.data(), p.metadata(), rule, p.health()));
   }
 
@@ -235,7 +235,7 @@ final class SampleHost {
         v.kind(),
         v.sizeBytes(),
         v.path(),
-        new Usage(GIB, (long) Math.ceil(GIB * fill)),
+        new SpaceUsage(GIB, (long) Math.ceil(GIB * fill)),
         origin,
         NOW.minus(Duration.ofDays(days)),
         new TreeSet<>(),
@@ -243,7 +243,7 @@ final class SampleHost {
         false,
         false,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 
@@ -276,13 +276,13 @@ final class SampleHost {
     }
     devices.add(
         new Inventory.Device(
-            path, path, groupName.isEmpty() ? "" : "G", new Usage(size, size - free), missing));
+            path, path, groupName.isEmpty() ? "" : "G", new SpaceUsage(size, size - free), missing));
     return this;
   }
 
   // --- parts
 
-  static Volume with(Volume v, FileSystem fileSystem) {
+  static Volume with(Volume v, FileSystemInfo fileSystem) {
     return new Volume(
         v.uuid(),
         v.name(),
@@ -302,7 +302,7 @@ final class SampleHost {
         v.capabilities());
   }
 
-  static Volume with(Volume v, Health health) {
+  static Volume with(Volume v, HealthStatus health) {
     return new Volume(
         v.uuid(),
         v.name(),
@@ -362,12 +362,12 @@ final class SampleHost {
         v.capabilities());
   }
 
-  static FileSystem fileSystem(String type, @Nullable String mountPoint, double fill) {
-    return new FileSystem(
+  static FileSystemInfo fileSystem(String type, @Nullable String mountPoint, double fill) {
+    return new FileSystemInfo(
         type,
         "fs",
         mountPoint,
-        mountPoint == null ? null : new Usage(9 * GIB, (long) Math.ceil(9 * GIB * fill)));
+        mountPoint == null ? null : new SpaceUsage(9 * GIB, (long) Math.ceil(9 * GIB * fill)));
   }
 
   Inventory inventory() {
@@ -390,13 +390,13 @@ final class SampleHost {
 
   static Examination examine(Inventory inventory) {
     return Doctor.examine(
-        new CheckResult(inventory, List.of()), accepting(inventory), Rules.defaults());
+        new HealthCheckResult(inventory, List.of()), accepting(inventory), Rules.defaults());
   }
 
   /// Shows which change is asked for. What a real planner makes of it is in `DoctorOnLvmIT`.
-  static Advisor accepting(Inventory inventory) {
+  static RemedyAdvisor accepting(Inventory inventory) {
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
-    return new Advisor(
+    return new RemedyAdvisor(
         inventory,
         change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
         List.of());

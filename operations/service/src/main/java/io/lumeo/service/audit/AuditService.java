@@ -11,7 +11,7 @@ import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -121,9 +121,9 @@ public record AuditService(LocalContext context) {
 
   /// Finds the records that match a filter.
   ///
-  /// @throws StorageFailure if the target's system is invalid
+  /// @throws StorageSystemException if the target's system is invalid
   /// @throws IOException if the configuration or the audit log cannot be read
-  public Matches search(Filter filter) throws StorageFailure, IOException {
+  public Matches search(Filter filter) throws StorageSystemException, IOException {
     int limit = filter.limit();
     var target = AuditTarget.of(filter.target(), context);
     var now = context.now();

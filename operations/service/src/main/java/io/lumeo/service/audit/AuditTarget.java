@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.audit.AuditService.Line;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 record AuditTarget(Configuration configuration, String system, String path) {
   /// @param text as it was typed; null gives null
   static @Nullable AuditTarget of(@Nullable String text, LocalContext context)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (text == null) {
       return null;
     }

@@ -3,9 +3,9 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.buckets.Bucket;
+import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.SnapshotUpload;
+import io.lumeo.copies.buckets.SnapshotUploader;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
@@ -13,8 +13,8 @@ import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,15 +35,15 @@ public record BackupService(LocalContext context) {
   ///
   /// @param target a directory, a configured name, `HOST:GROUP/POOL`, or `s3://BUCKET/PREFIX`
   /// @param name of the copy; null for that of the snapshot
-  /// @throws StorageFailure if the source does not exist or the transfer fails
+  /// @throws StorageSystemException if the source does not exist or the transfer fails
   /// @throws IOException if the target is invalid or the audit log cannot be written
-  public CopyReport copy(Address source, String target, @Nullable String name)
-      throws StorageFailure, IOException {
-    if (BucketUrl.isMeant(source.system())) {
+  public CopyReport copy(StorageAddress source, String target, @Nullable String name)
+      throws StorageSystemException, IOException {
+    if (BucketUrl.hasScheme(source.system())) {
       return new CopyReport(new CopyFromBucket(context).copy(source, target, name), null, null);
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
-    if (BucketUrl.isMeant(target)) {
+    if (BucketUrl.hasScheme(target)) {
       return toBucket(found, target, name);
     }
     refuseImage(found, target);
@@ -53,11 +53,11 @@ public record BackupService(LocalContext context) {
 
   /// Compares the copies in a pool with their source snapshots.
   ///
-  /// @throws StorageFailure if the target is a bucket or the comparison fails
+  /// @throws StorageSystemException if the target is a bucket or the comparison fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotReport compare(Address source, String target) throws StorageFailure, IOException {
-    if (BucketUrl.isMeant(target)) {
-      throw new StorageFailure.Unsupported(
+  public SnapshotReport compare(StorageAddress source, String target) throws StorageSystemException, IOException {
+    if (BucketUrl.hasScheme(target)) {
+      throw new StorageSystemException.Unsupported(
           "backups in a bucket cannot be compared, only verified against their checksums",
           RemedyAction.VERIFY_BACKUP.of(target).withInstruction("run: {command}"));
     }
@@ -71,7 +71,7 @@ public record BackupService(LocalContext context) {
   }
 
   private CopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     CopyRun.checkWithinReach(found.host());
     try (var buckets = BucketService.open(context, url);
         var workspace = context.workspace(found.configuration())) {
@@ -87,19 +87,19 @@ public record BackupService(LocalContext context) {
       try {
         var done = upload(copies().run(workspace), source, bucket, name);
         results.add(source.done(words(bucket, done)));
-        var address = new Address(bucket.name(), done.copy().shortId());
+        var address = new StorageAddress(bucket.name(), done.backup().shortId());
         return CopyReport.of(
             found, results, new CopyReport.Copy(address, true, CopyService.home(source)));
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         copies().warnIfTaken(found, source);
         throw failure;
       }
     }
   }
 
-  private SnapshotUpload.Uploaded upload(
-      CopyRun run, ResolvedSnapshot source, Bucket bucket, @Nullable String name)
-      throws StorageFailure, IOException {
+  private SnapshotUploader.UploadResult upload(
+      CopyRun run, ResolvedSnapshot source, BackupRepository bucket, @Nullable String name)
+      throws StorageSystemException, IOException {
     var upload = uploadOf(source, bucket);
     var called = name == null ? source.snapshot().name() : name;
     try (var progress = context.progress(Activity.TRANSFER)) {
@@ -107,35 +107,35 @@ public record BackupService(LocalContext context) {
           source.host(),
           source.snapshot().uuid(),
           "%s to %s".formatted(source.name(), bucket.name()),
-          () -> upload.copy(called, progress),
+          () -> upload.upload(called, progress),
           uploaded ->
               "%s %s, id %s"
-                  .formatted(source.name(), words(bucket, uploaded), uploaded.copy().id()));
+                  .formatted(source.name(), words(bucket, uploaded), uploaded.backup().id()));
     }
   }
 
-  private static SnapshotUpload uploadOf(ResolvedSnapshot source, Bucket bucket)
-      throws StorageFailure {
-    return new SnapshotUpload(
+  private static SnapshotUploader uploadOf(ResolvedSnapshot source, BackupRepository bucket)
+      throws StorageSystemException {
+    return new SnapshotUploader(
         source.host().system(), source.inventory(), source.snapshot(), bucket);
   }
 
-  private static String words(Bucket bucket, SnapshotUpload.Uploaded done) {
+  private static String words(BackupRepository bucket, SnapshotUploader.UploadResult done) {
     return "backed up to %s as %s: %s read, %s sent"
         .formatted(
             bucket.name(),
-            done.copy().manifest().name(),
+            done.backup().manifest().name(),
             HumanFormat.bytes(done.readBytes()),
             HumanFormat.bytes(done.sentBytes()));
   }
 
-  private OperationResult rehearse(ResolvedSnapshot found, Bucket bucket) throws StorageFailure {
+  private OperationResult rehearse(ResolvedSnapshot found, BackupRepository bucket) throws StorageSystemException {
     if (!found.snapshot().isSnapshot()) {
       var _ = bucket.contents();
       var _ = found.host().system().plan(copies().snapshotting(found));
       return found.would("take a snapshot and copy it to " + bucket.name());
     }
-    var bytes = HumanFormat.bytes(uploadOf(found, bucket).rehearse());
+    var bytes = HumanFormat.bytes(uploadOf(found, bucket).dryRun());
     return found.would("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
   }
 

@@ -4,15 +4,15 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.copies.buckets.Bucket;
-import io.lumeo.copies.buckets.BucketContents;
+import io.lumeo.copies.buckets.BackupRepository;
+import io.lumeo.copies.buckets.BackupListing;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.S3Store;
-import io.lumeo.copies.buckets.StoredCopy;
+import io.lumeo.copies.buckets.S3ObjectStore;
+import io.lumeo.copies.buckets.SnapshotBackup;
 import io.lumeo.service.Activity;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,27 +26,27 @@ public final class BucketService implements AutoCloseable {
   private static final String GARBAGE = "unreferenced chunks";
 
   private final LocalContext context;
-  private final S3Store store;
-  private final Bucket bucket;
+  private final S3ObjectStore store;
+  private final BackupRepository bucket;
 
-  private BucketService(LocalContext context, S3Store store) {
+  private BucketService(LocalContext context, S3ObjectStore store) {
     this.context = context;
     this.store = store;
-    this.bucket = new Bucket(store, context.time(), context.random());
+    this.bucket = new BackupRepository(store, context.time(), context.random());
   }
 
   /// Permanently deleted backups.
   ///
   /// @param what their names
-  public record Deleted(String what, Bucket.Freed freed) {}
+  public record Deleted(String what, BackupRepository.FreedSpace freed) {}
 
   /// Opens a bucket.
   ///
   /// @param url `s3://BUCKET/PREFIX`
-  /// @throws StorageFailure if the URL or the credentials are invalid
-  public static BucketService open(LocalContext context, String url) throws StorageFailure {
+  /// @throws StorageSystemException if the URL or the credentials are invalid
+  public static BucketService open(LocalContext context, String url) throws StorageSystemException {
     return new BucketService(
-        context, S3Store.open(BucketUrl.parse(url), context.environment().environment()));
+        context, S3ObjectStore.open(BucketUrl.parse(url), context.environment().environment()));
   }
 
   /// The normalized URL.
@@ -56,15 +56,15 @@ public final class BucketService implements AutoCloseable {
 
   /// Lists the backups.
   ///
-  /// @throws StorageFailure if the bucket is inaccessible
-  public BucketContents contents() throws StorageFailure {
+  /// @throws StorageSystemException if the bucket is inaccessible
+  public BackupListing contents() throws StorageSystemException {
     return bucket.contents();
   }
 
   /// Reads a backup and verifies its checksums.
   ///
-  /// @throws StorageFailure if the backup is missing, unreadable or damaged
-  public StoredCopy verify(String name) throws StorageFailure {
+  /// @throws StorageSystemException if the backup is missing, unreadable or damaged
+  public SnapshotBackup verify(String name) throws StorageSystemException {
     try (var progress = context.progress(Activity.TRANSFER)) {
       return bucket.verify(name, progress);
     }
@@ -72,14 +72,14 @@ public final class BucketService implements AutoCloseable {
 
   /// Moves backups to the bucket's trash.
   ///
-  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws StorageSystemException if the bucket is inaccessible or a backup does not exist
   /// @throws IOException if the audit log cannot be written
-  public List<StoredCopy> trash(List<String> names) throws StorageFailure, IOException {
+  public List<SnapshotBackup> trash(List<String> names) throws StorageSystemException, IOException {
     var contents = bucket.contents();
-    var chosen = new LinkedHashMap<String, StoredCopy>();
+    var chosen = new LinkedHashMap<String, SnapshotBackup>();
     for (var name : names) {
       if (contents.unreadable().containsKey(name)) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "cannot move %s to the trash because it is unreadable; delete it with --now".formatted(name));
       }
       var copy = contents.find(name);
@@ -103,9 +103,9 @@ public final class BucketService implements AutoCloseable {
 
   /// Restores a backup from the trash.
   ///
-  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws StorageSystemException if the bucket is inaccessible or a backup does not exist
   /// @throws IOException if the audit log cannot be written
-  public StoredCopy restore(String name) throws StorageFailure, IOException {
+  public SnapshotBackup restore(String name) throws StorageSystemException, IOException {
     var copy = bucket.contents().findInTrash(name);
     var what = copy.manifest().name();
 
@@ -124,9 +124,9 @@ public final class BucketService implements AutoCloseable {
 
   /// Deletes backups permanently, after confirmation.
   ///
-  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws StorageSystemException if the bucket is inaccessible or a backup does not exist
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Deleted delete(List<String> names) throws StorageFailure, IOException {
+  public Deleted delete(List<String> names) throws StorageSystemException, IOException {
     var contents = bucket.contents();
     var chosen = new LinkedHashMap<String, String>();
     for (var name : names) {
@@ -142,9 +142,9 @@ public final class BucketService implements AutoCloseable {
 
   /// Deletes expired backups and unreferenced chunks, after confirmation.
   ///
-  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws StorageSystemException if the bucket is inaccessible or a backup does not exist
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Deleted prune() throws StorageFailure, IOException {
+  public Deleted prune() throws StorageSystemException, IOException {
     var expired = namesById(bucket.contents().expired(context.now()));
     return free("bucket.prune", expired, progress -> bucket.prune(expired.keySet(), progress));
   }
@@ -154,20 +154,20 @@ public final class BucketService implements AutoCloseable {
     store.close();
   }
 
-  Bucket bucket() {
+  BackupRepository bucket() {
     return bucket;
   }
 
   private interface Freeing {
-    Bucket.Freed run(ProgressMonitor progress) throws StorageFailure;
+    BackupRepository.FreedSpace run(ProgressMonitor progress) throws StorageSystemException;
   }
 
   private Deleted free(String verb, Map<String, String> copies, Freeing freeing)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
 
     var what = copies.isEmpty() ? GARBAGE : String.join(", ", copies.values());
     if (context.dryRun()) {
-      return new Deleted(what, bucket.wouldFree(copies.keySet()));
+      return new Deleted(what, bucket.previewDelete(copies.keySet()));
     }
     context.confirm("%s in %s will be permanently deleted".formatted(what, bucket.name()));
 
@@ -177,7 +177,7 @@ public final class BucketService implements AutoCloseable {
     }
   }
 
-  private static Map<String, String> namesById(List<StoredCopy> copies) {
+  private static Map<String, String> namesById(List<SnapshotBackup> copies) {
     var names = new LinkedHashMap<String, String>();
     copies.forEach(copy -> names.put(copy.id(), copy.manifest().name()));
     return names;
@@ -186,7 +186,7 @@ public final class BucketService implements AutoCloseable {
   /// @param copies backup names by ID
   private <T> T recorded(
       String verb, String action, Map<String, String> copies, ChangeService.Unplanned<T> change)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var changes = context.changes(configuration());
     var author = context.author();
     var what =
@@ -200,7 +200,7 @@ public final class BucketService implements AutoCloseable {
   }
 
   /// The configuration of the selected pool or cluster, otherwise the default one.
-  private Optional<Configuration> configuration() throws StorageFailure, IOException {
+  private Optional<Configuration> configuration() throws StorageSystemException, IOException {
     var environment = context.environment();
     var named = context.selector().configuration();
     return ConfigurationFile.chosenPool(named, context.selector().directory(), environment)

@@ -12,8 +12,8 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.SystemLocator;
 import io.lumeo.service.pool.NewPool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,10 +28,10 @@ public record CopyDestination(String system, Optional<String> pool) {
   /// Parses a target.
   ///
   /// @param retry the caller's command without its target, for suggestions
-  /// @throws StorageFailure if the system cannot be opened
+  /// @throws StorageSystemException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static CopyDestination parse(String text, Remedy retry, SystemLocator locator)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var command = retry.command();
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
@@ -40,14 +40,14 @@ public record CopyDestination(String system, Optional<String> pool) {
               + " /mnt/backup")
               .formatted(HumanFormat.shellQuote(text), command));
     }
-    if (Address.isForeignUrl(text)) {
+    if (StorageAddress.isUnsupportedUrl(text)) {
       throw new StorageException.InvalidArgument(
           "unsupported URL '%s': expected a directory, HOST:GROUP/POOL or s3://BUCKET/PREFIX"
               .formatted(text));
     }
     int colon = text.lastIndexOf(':');
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
-      return new CopyDestination(Address.systemOf(Path.of(text)), Optional.empty());
+      return new CopyDestination(StorageAddress.systemOf(Path.of(text)), Optional.empty());
     }
     if (colon < 0) {
       return configured(text, locator);
@@ -70,7 +70,7 @@ public record CopyDestination(String system, Optional<String> pool) {
 
   /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.
   private static CopyDestination configured(String name, SystemLocator locator)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
       return new CopyDestination(name, Optional.empty());
     }
@@ -87,7 +87,7 @@ public record CopyDestination(String system, Optional<String> pool) {
   ///
   /// @throws StorageException if its parent directory does not exist
   boolean needsPool() throws StorageException {
-    var directory = Address.directoryOf(system).orElse(null);
+    var directory = StorageAddress.directoryOf(system).orElse(null);
     if (directory == null
         || PoolDirectories.holdsPool(directory)
         || PoolDirectories.holdsCluster(directory)) {
@@ -103,14 +103,14 @@ public record CopyDestination(String system, Optional<String> pool) {
 
   /// Creates the pool.
   OperationResult makePool() throws IOException {
-    var size = HumanFormat.bytes(NewPool.makeIn(Address.directoryOf(system).orElseThrow()));
+    var size = HumanFormat.bytes(NewPool.makeIn(StorageAddress.directoryOf(system).orElseThrow()));
     return OperationResult.done(
         system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }
 
   /// Reads the pool. Messages use the system name that the user typed, since every directory's own
   /// name is `local`.
-  CopyTarget open(ServiceContext context) throws StorageFailure, IOException {
+  CopyTarget open(ServiceContext context) throws StorageSystemException, IOException {
     var host = context.open(system).host();
     var named = new HostSettings(system, host.settings().location());
     return CopyTarget.on(
@@ -123,7 +123,7 @@ public record CopyDestination(String system, Optional<String> pool) {
   /// need their own, so a directory's ends with its pool's id.
   String holder(CopyTarget target) {
     return CopyRun.holder(
-        Address.directoryOf(system).isPresent()
+        StorageAddress.directoryOf(system).isPresent()
             ? "pool-" + target.pool().uuid().substring(0, 8)
             : system);
   }

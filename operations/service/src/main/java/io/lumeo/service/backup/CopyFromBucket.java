@@ -3,17 +3,17 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.Copied;
-import io.lumeo.copies.buckets.Bucket;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.SnapshotDownload;
-import io.lumeo.copies.buckets.StoredCopy;
+import io.lumeo.copies.buckets.SnapshotDownloader;
+import io.lumeo.copies.buckets.SnapshotBackup;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,10 +25,10 @@ record CopyFromBucket(LocalContext context) {
   /// Restores a backup.
   ///
   /// @param name the new snapshot's name; null to keep the name in the bucket
-  List<OperationResult> copy(Address source, String target, @Nullable String name)
-      throws StorageFailure, IOException {
-    if (BucketUrl.isMeant(target)) {
-      throw new StorageFailure.Unsupported(
+  List<OperationResult> copy(StorageAddress source, String target, @Nullable String name)
+      throws StorageSystemException, IOException {
+    if (BucketUrl.hasScheme(target)) {
+      throw new StorageSystemException.Unsupported(
           "cannot copy directly between buckets; copy to a directory first");
     }
     var lines = new ArrayList<OperationResult>();
@@ -63,19 +63,19 @@ record CopyFromBucket(LocalContext context) {
   }
 
   private OperationResult download(
-      CopyRun run, Bucket bucket, StoredCopy copy, CopyTarget there, String name)
-      throws StorageFailure, IOException {
+      CopyRun run, BackupRepository bucket, SnapshotBackup copy, CopyTarget there, String name)
+      throws StorageSystemException, IOException {
     var host = there.host();
     CopyRun.checkWithinReach(host);
     var manifest = copy.manifest();
-    var source = new Address(bucket.name(), manifest.name()).toString();
+    var source = new StorageAddress(bucket.name(), manifest.name()).toString();
     var download =
-        new SnapshotDownload(bucket, copy, host.system(), there.inventory(), there.pool());
-    if (context.dryRun() && download.there().isPresent()) {
+        new SnapshotDownloader(bucket, copy, host.system(), there.inventory(), there.pool());
+    if (context.dryRun() && download.existing().isPresent()) {
       return OperationResult.done(host.name(), source, "already up to date");
     }
     if (context.dryRun()) {
-      download.rehearse(name);
+      download.dryRun(name);
       return OperationResult.would(
           host.name(),
           source,
@@ -89,18 +89,18 @@ record CopyFromBucket(LocalContext context) {
               host,
               manifest.snapshotUuid(),
               "%s to %s".formatted(source, host.name()),
-              () -> download.copy(name, run.applier(), progress),
+              () -> download.download(name, run.applier(), progress),
               done -> "%s, id %s, %s".formatted(source, copy.id(), words(there, copy, done)));
       return OperationResult.done(host.name(), source, words(there, copy, copied));
     }
   }
 
-  private static String words(CopyTarget there, StoredCopy copy, Copied copied) {
+  private static String words(CopyTarget there, SnapshotBackup copy, CopyResult copied) {
     var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
     return copied.unchanged()
         ? "unchanged: already exists as %s".formatted(name)
         : "restored as %s: %s downloaded, all checksums match"
-                .formatted(name, HumanFormat.bytes(copied.carriedBytes()))
+                .formatted(name, HumanFormat.bytes(copied.transferredBytes()))
             + CopyRun.suffix(copied.warnings());
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.service.backup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ public record CopyReport(
   /// The location of a new copy.
   ///
   /// @param home the source's pool as a target argument, for copying back
-  public record Copy(Address address, boolean inBucket, String home) {}
+  public record Copy(StorageAddress address, boolean inBucket, String home) {}
 
   static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable Copy copy) {
     return new CopyReport(

@@ -2,7 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.copies.Copied;
+import io.lumeo.copies.CopyResult;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -10,10 +10,10 @@ import io.lumeo.service.Workspace;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.ZoneOffset;
@@ -37,15 +37,15 @@ public record CopyService(ServiceContext context, Set<String> running) {
   /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
   ///
   /// @param name of the copy; null for that of the snapshot
-  /// @throws StorageFailure if the source does not exist or is busy, or the transfer fails
+  /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
   /// @throws IOException if the pool cannot be created or the audit log cannot be written
   public CopyReport copy(VolumeLookup source, CopyDestination destination, @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name);
   }
 
   CopyReport copy(ResolvedSnapshot found, CopyDestination destination, @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {
       if (context.dryRun()) {
@@ -71,8 +71,8 @@ public record CopyService(ServiceContext context, Set<String> running) {
         return CopyReport.of(
             found,
             results,
-            new CopyReport.Copy(new Address(there.host().name(), path), false, home(source)));
-      } catch (StorageFailure failure) {
+            new CopyReport.Copy(new StorageAddress(there.host().name(), path), false, home(source)));
+      } catch (StorageSystemException failure) {
         warnIfTaken(found, source);
         throw failure;
       }
@@ -81,15 +81,15 @@ public record CopyService(ServiceContext context, Set<String> running) {
 
   /// Compares all copies of a volume with their source snapshots, and marks those that differ.
   ///
-  /// @throws StorageFailure if the source does not exist or the comparison fails
+  /// @throws StorageSystemException if the source does not exist or the comparison fails
   /// @throws IOException if the audit log cannot be written
   public SnapshotReport compare(VolumeLookup source, CopyDestination destination)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);
   }
 
   SnapshotReport compare(ResolvedSnapshot found, CopyDestination destination)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var there = destination.open(context);
     if (context.dryRun()) {
       return found.report(found.would("compare it with its copies on " + there.host().name()));
@@ -110,11 +110,11 @@ public record CopyService(ServiceContext context, Set<String> running) {
     return new CopyRun(workspace.changes(), workspace.recorder(), context.author());
   }
 
-  private Copied transfer(CopyRun run, CopyRun.Job job, Volume snapshot)
-      throws StorageFailure, IOException {
+  private CopyResult transfer(CopyRun run, CopyRun.Job job, Volume snapshot)
+      throws StorageSystemException, IOException {
     var key = snapshot.origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
-      throw new StorageFailure.Busy(
+      throw new StorageSystemException.Busy(
           "another snapshot of this volume is being copied to %s; wait for that copy to finish"
               .formatted(job.to().host().name()));
     }
@@ -129,7 +129,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
   }
 
   private OperationResult rehearse(CopyRun run, ResolvedSnapshot found, CopyRun.Job job)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var there = job.to();
     var warnings = CopyRun.planWarnings(found.host(), found.snapshot(), there);
     if (!found.snapshot().isSnapshot()) {
@@ -138,7 +138,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
     }
     var proposal = run.rehearse(job);
     var status =
-        proposal.there().isPresent()
+        proposal.existing().isPresent()
             ? OperationResult.Status.UP_TO_DATE
             : OperationResult.Status.WOULD;
     return new OperationResult(
@@ -148,14 +148,14 @@ public record CopyService(ServiceContext context, Set<String> running) {
   /// Takes a snapshot if the source is a volume, and adds that to the results.
   ResolvedSnapshot snapshotOf(
       ResolvedSnapshot volume, Workspace workspace, List<OperationResult> results)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (volume.snapshot().isSnapshot()) {
       return volume;
     }
     var change = snapshotting(volume);
     var system = volume.host().system();
     workspace.changes().change(system, context.author(), change);
-    var names = new NameResolver(system.inventory(), volume.names().system(), volume.system());
+    var names = new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
     var taken = names.snapshot(change.volume() + "@" + change.name());
     var found =
         new ResolvedSnapshot(
@@ -164,11 +164,11 @@ public record CopyService(ServiceContext context, Set<String> running) {
     return found;
   }
 
-  Change.CreateSnapshot snapshotting(ResolvedSnapshot found) throws StorageFailure {
+  Change.CreateSnapshot snapshotting(ResolvedSnapshot found) throws StorageSystemException {
     var volume = found.snapshot();
     var pool = found.inventory().pool(volume.pool()).orElseThrow();
     if (!pool.isThin()) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           ("%s is not a thin volume, so its changed blocks are not tracked; move it to a"
               + " thin pool, or copy its files")
               .formatted(found.name()));
@@ -186,7 +186,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
 
   private static CopyRun.Job job(
       ResolvedSnapshot found, CopyTarget there, String holder, @Nullable String name)
-      throws StorageFailure {
+      throws StorageSystemException {
     return CopyRun.Job.of(
         found.host(),
         found.inventory(),
@@ -202,6 +202,6 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
     var system = source.system();
-    return Address.directoryOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
+    return StorageAddress.directoryOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
   }
 }

@@ -12,8 +12,8 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
   ///
   /// @throws IOException if no migration or more than one matches, or the configuration cannot be
   ///     read
-  public Migration find(Address address) throws IOException {
+  public Migration find(StorageAddress address) throws IOException {
     var configuration = migrations.store().read();
     var host =
         address.system().isEmpty()
@@ -62,11 +62,11 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
   /// Starts a migration, or catches up if it is already in progress.
   ///
   /// @param name the new volume's name; null to keep the name
-  /// @throws StorageFailure if the volume cannot be migrated to the target
+  /// @throws StorageSystemException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Result start(Address address, String target, @Nullable String name, String schedule)
-      throws StorageFailure, IOException, InterruptedException {
+  public Result start(StorageAddress address, String target, @Nullable String name, String schedule)
+      throws StorageSystemException, IOException, InterruptedException {
     var configuration = migrations.store().read();
     var names = context.readConfigured(address.system());
     var volume = names.volume(address.path());
@@ -85,7 +85,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
       }
     }
     Migration.checkArrivalFinished(configuration, volume); // before a pool is created
-    if (Address.directoryOf(destination.system()).isPresent() && !destination.needsPool()) {
+    if (StorageAddress.directoryOf(destination.system()).isPresent() && !destination.needsPool()) {
       // A directory that the volume came from may have that migration in a configuration of its
       // own.
       var ofTarget = context.configurations().fileOf(destination.system());
@@ -102,8 +102,8 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
         what, isDry ? null : migrations.status(started.migration()), started.carriedBytes());
   }
 
-  private CopyDestination destination(Address address, String target, Configuration configuration)
-      throws StorageFailure, IOException {
+  private CopyDestination destination(StorageAddress address, String target, Configuration configuration)
+      throws StorageSystemException, IOException {
     return configuration.hosts().stream().anyMatch(host -> host.name().equals(target))
         ? new CopyDestination(target, Optional.empty())
         : CopyDestination.parse(
@@ -114,9 +114,9 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
   /// it to the policies and growth rules for all hosts.
   private Target target(
       CopyDestination destination, @Nullable String name, Configuration configuration)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var system = destination.system();
-    var directory = Address.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
+    var directory = StorageAddress.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
     var listed =
         directory.isPresent()
             ? PoolConfiguration.hostOf(configuration, directory.get())
@@ -131,23 +131,23 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
         location.selectingDirectory().isPresent() && directory.isPresent()
             ? ConfiguredHosts.inDirectory(called, directory.get())
             : new HostSettings(called, location),
-        Optional.of(directory.map(Address::systemOf).orElse(system)),
+        Optional.of(directory.map(StorageAddress::systemOf).orElse(system)),
         destination.pool(),
         name);
   }
 
   private void checkSame(Sides sides, CopyDestination destination, @Nullable String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var migration = sides.migration();
     if (destination.needsPool()
         || (name != null && !name.equals(migration.settings().name()))
         || !isSamePool(sides, target(destination, name, sides.configuration()))) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "the volume is already being migrated to %s; finish or cancel that migration first".formatted(migration.destination()));
     }
   }
 
-  private static boolean isSamePool(Sides sides, Target wanted) throws StorageFailure {
+  private static boolean isSamePool(Sides sides, Target wanted) throws StorageSystemException {
     return wanted
             .host()
             .location()

@@ -24,8 +24,8 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.Guards;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,11 +69,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<MigrationStatus> list() throws IOException {
     var rows = new ArrayList<MigrationStatus>();
-    var failures = new ArrayList<StorageFailure>();
+    var failures = new ArrayList<StorageSystemException>();
     for (var migration : Migration.allOf(store.read())) {
       try {
         rows.add(status(migration));
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         context.warn("%s: %s".formatted(migration.id(), failure.getMessage()));
         rows.add(MigrationStatus.of(migration, MigrationStatus.State.UNKNOWN));
         failures.add(failure);
@@ -84,19 +84,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
   /// Reads a migration's status from both hosts.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public MigrationStatus status(Migration migration) throws StorageFailure, IOException {
+  public MigrationStatus status(Migration migration) throws StorageSystemException, IOException {
     return sides(migration).status();
   }
 
   /// Checks both pools, adds the policy, and takes the first snapshot.
   ///
-  /// @throws StorageFailure if the volume cannot be migrated to the target
+  /// @throws StorageSystemException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Started start(Address volume, Target target, String schedule)
-      throws StorageFailure, IOException, InterruptedException {
+  public Started start(StorageAddress volume, Target target, String schedule)
+      throws StorageSystemException, IOException, InterruptedException {
     var migrator = migrator(ProgressMonitor.none(), false);
     var names = context.readConfigured(volume.system());
     var proposal = migrator.propose(names, volume.path(), target, schedule, context.random());
@@ -115,11 +115,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @param stop a command that stops the writer
   /// @param timeout how long to wait until the volume is unused
   /// @return empty in a dry run
-  /// @throws StorageFailure if the volume stays in use or the cutover fails
+  /// @throws StorageSystemException if the volume stays in use or the cutover fails
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
   public Optional<MovedVolume> finish(Migration migration, Optional<Hook> stop, Duration timeout)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var sides = sides(migration);
     if (context.dryRun()) {
       migrator(ProgressMonitor.none(), false).rehearse(sides, stop.isPresent() || timeout.isPositive());
@@ -136,11 +136,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Deletes the copies and snapshots of a migration, after confirmation.
   ///
   /// @param name of the migration in that confirmation
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public CancelledMigration cancel(Migration migration, String name)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var sides = sides(migration);
     if (context.dryRun()) {
       migrator(ProgressMonitor.none(), false).checkRemovable(migration);
@@ -153,7 +153,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   }
 
   /// Takes a snapshot. Returns the bytes copied, or null if an agent copies it.
-  @Nullable Long catchUp(Sides sides) throws StorageFailure, IOException, InterruptedException {
+  @Nullable Long catchUp(Sides sides) throws StorageSystemException, IOException, InterruptedException {
     if (!context.hasAgent(sides.configuration())) {
       context.warn("taking and transferring a snapshot; if interrupted, run the same command to resume");
       return run(sides, false, migrator -> migrator.catchUp(sides));
@@ -171,12 +171,12 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     return null;
   }
 
-  Sides sides(Migration migration) throws StorageFailure, IOException {
+  Sides sides(Migration migration) throws StorageSystemException, IOException {
     return Sides.of(new Site(false), store.read(), migration);
   }
 
   private <T> T run(Sides sides, boolean audits, Migrator.Work<Migrator, T> work)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     try (var progress = context.progress(Activity.MIGRATION)) {
       return work.with(migrator(progress, audits));
     } finally {
@@ -221,19 +221,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
     @Override
     public void edit(String verb, String policy, Migrator.Edit edit)
-        throws StorageFailure, IOException {
+        throws StorageSystemException, IOException {
       new PolicyService(context)
           .edit(store, reason, editor -> new PolicyService.Draft(verb, policy, edit.of(editor)));
     }
 
     @Override
-    public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+    public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
       store.checkWritable(sources);
     }
 
     @Override
     public HostSetup open(Configuration configuration, HostSettings host)
-        throws StorageFailure, IOException {
+        throws StorageSystemException, IOException {
       return context.open(configuration, host);
     }
 
@@ -248,7 +248,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     /// The audit log must be closed before the configuration is changed.
     @Override
     public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
-        throws StorageFailure, IOException, InterruptedException {
+        throws StorageSystemException, IOException, InterruptedException {
       context.requester().audited(audits);
       try (var workspace = context.workspace(Optional.of(sides.configuration()))) {
         return work.with(workspace.on(sides.source()));

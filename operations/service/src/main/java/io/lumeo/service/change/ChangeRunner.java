@@ -7,10 +7,10 @@ import io.lumeo.service.ChangeReport;
 import io.lumeo.service.OpenSystem;
 import io.lumeo.service.Requester;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
@@ -42,26 +42,26 @@ public final class ChangeRunner {
   public interface Lookup<T> {
     /// Builds the value.
     ///
-    /// @throws StorageFailure if a name cannot be resolved
+    /// @throws StorageSystemException if a name cannot be resolved
     /// @throws IOException if the request is invalid
-    T in(NameResolver names) throws StorageFailure, IOException;
+    T in(VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
   /// Applies one change, or plans it in a dry run.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeReport one(ServiceContext context, String system, Lookup<Change> change)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return run(context, system, names -> ChangeSet.of(change.in(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeReport run(ServiceContext context, String system, Lookup<ChangeSet> changes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var target = context.open(system);
     try {
       return new ChangeRunner(context, target).applyAll(changes);
@@ -70,7 +70,7 @@ public final class ChangeRunner {
     }
   }
 
-  private ChangeReport applyAll(Lookup<ChangeSet> lookup) throws StorageFailure, IOException {
+  private ChangeReport applyAll(Lookup<ChangeSet> lookup) throws StorageSystemException, IOException {
     apply(inventory -> {
       requester.audited(false);
       request = lookup.in(target.naming().apply(inventory));
@@ -81,19 +81,19 @@ public final class ChangeRunner {
       for (var next : all.changes().subList(1, all.changes().size())) {
         apply(_ -> next);
       }
-    } catch (StorageFailure | IOException failure) {
+    } catch (StorageSystemException | IOException failure) {
       requester.partlyDone(new ChangeReport(results));
       throw failure;
     }
     return report(all);
   }
 
-  private void apply(ChangeRequest.Wish wish) throws StorageFailure, IOException {
+  private void apply(ChangeRequest.Wish wish) throws StorageSystemException, IOException {
     results.add(PlanProgress.retrying(requester, progress -> attempt(wish, progress)));
   }
 
   private ChangeResult attempt(ChangeRequest.Wish wish, PlanProgress progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var system = target.host().system();
     var change =
         new ChangeRequest(system, context.author(), wish)
@@ -112,7 +112,7 @@ public final class ChangeRunner {
     }
   }
 
-  private AdmissionCheck.Verdict admit(StorageSystem system, Change change) throws StorageFailure {
+  private AdmissionCheck.Verdict admit(StorageSystem system, Change change) throws StorageSystemException {
     var verdict = Guards.of(context, target.host(), target.configuration()).judge(system, change);
     requester.audited(verdict instanceof AdmissionCheck.Closed);
     return verdict;

@@ -6,7 +6,7 @@ import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.MountGuard;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public final class Guards {
 
   private static AdmissionCheck.Verdict checkLimits(
       ServiceContext context, Configuration configuration, StorageSystem system, Change change)
-      throws StorageFailure {
+      throws StorageSystemException {
     try {
       return context.withState(
           configuration,
@@ -37,7 +37,7 @@ public final class Guards {
               new OverProvisioningGuard(configuration, samples)
                   .judge(system.inventory(), change, context.now()));
     } catch (IOException e) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "cannot read the agent's usage samples: " + e.getMessage());
     }
   }

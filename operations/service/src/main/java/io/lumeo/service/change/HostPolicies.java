@@ -11,10 +11,10 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport.Deselection;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -85,13 +85,13 @@ record HostPolicies(String host, Optional<Configuration> configuration) {
   /// Whether `policy set` takes these paths, and the policy then selects the volume.
   private boolean mends(
       Iterable<String> paths, PolicySettings policy, Volume renamed, Inventory after) {
-    var names = new NameResolver(after);
+    var names = new VolumeNameResolver(after);
     var selectors = new ArrayList<Selector>();
     try {
       for (var path : paths) {
         selectors.add(PolicyEditor.selector(names, path));
       }
-    } catch (StorageFailure _) {
+    } catch (StorageSystemException _) {
       return false; // another of its volumes is missing, possibly only temporarily
     }
     return VolumeSelection.selected(host, after, selectors, policy.except()).contains(renamed);
@@ -100,7 +100,7 @@ record HostPolicies(String host, Optional<Configuration> configuration) {
   /// Includes the file and the host, so that the command works in any directory.
   private List<String> options(List<String> paths) {
     var words = new ArrayList<String>();
-    paths.forEach(path -> words.addAll(List.of("--volume", new Address(host, path).toString())));
+    paths.forEach(path -> words.addAll(List.of("--volume", new StorageAddress(host, path).toString())));
     configuration
         .flatMap(Configuration::file)
         .ifPresent(file -> words.addAll(List.of("--config", file.toString())));

@@ -4,7 +4,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.service.Activity;
 import io.lumeo.service.Requester;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -24,23 +24,23 @@ final class PlanProgress implements ProgressMonitor {
 
   @FunctionalInterface
   interface Work<T> {
-    T run(PlanProgress progress) throws StorageFailure, IOException;
+    T run(PlanProgress progress) throws StorageSystemException, IOException;
   }
 
   /// Runs the work. An attempt that finds its object busy has changed nothing, so it is repeated.
-  static <T> T retrying(Requester requester, Work<T> work) throws StorageFailure, IOException {
+  static <T> T retrying(Requester requester, Work<T> work) throws StorageSystemException, IOException {
     var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
     while (true) {
       try (var listener = requester.progress(Activity.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
-      } catch (StorageFailure.Busy busy) {
+      } catch (StorageSystemException.Busy busy) {
         if (requester.busyTimeout().isZero() || requester.stop().isAsked() || !retries.awaitNextAttempt()) {
           throw busy;
         }
-      } catch (StorageFailure.Cancelled cancelled) {
+      } catch (StorageSystemException.Cancelled cancelled) {
         throw requester.timeout() == null || requester.stop().isAsked()
             ? cancelled
-            : new StorageFailure.TimedOut("timed out: " + cancelled.getMessage());
+            : new StorageSystemException.TimedOut("timed out: " + cancelled.getMessage());
       }
     }
   }

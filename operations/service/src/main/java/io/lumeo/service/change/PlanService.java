@@ -5,7 +5,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.PlanView;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -17,28 +17,28 @@ import java.util.Optional;
 public record PlanService(LocalContext context) {
   /// Lists the interrupted plans, without opening the state database.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<PlanView> list(String system) throws StorageFailure, IOException {
-    return context.locator().locate(system).configured().setup().system().unfinished().stream()
+  public List<PlanView> list(String system) throws StorageSystemException, IOException {
+    return context.locator().locate(system).configured().setup().system().unfinishedPlans().stream()
         .map(PlanView::of)
         .toList();
   }
 
   /// Returns an interrupted plan.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public PlanView show(String system, String id) throws StorageFailure, IOException {
+  public PlanView show(String system, String id) throws StorageSystemException, IOException {
     return PlanView.of(find(context.open(system).host().system(), id));
   }
 
   /// Completes a plan, or with `undo` rolls it back after confirmation.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport settle(String system, String id, boolean undo)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var target = context.open(system);
     var storage = target.host().system();
     var half = find(storage, id);
@@ -64,12 +64,12 @@ public record PlanService(LocalContext context) {
         List.of(new ChangeResult(half.plan(), Optional.empty(), Optional.of(outcome))));
   }
 
-  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageFailure {
-    return system.unfinished().stream()
+  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageSystemException {
+    return system.unfinishedPlans().stream()
         .filter(half -> half.plan().id().equals(id))
         .findFirst()
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "unfinished plan %s does not exist on %s"
                     .formatted(HumanFormat.sanitize(id), system.name()),
                 RemedyAction.LIST_PLANS.of().withInstruction("see '{command}'")));

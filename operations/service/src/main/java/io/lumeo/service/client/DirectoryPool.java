@@ -7,12 +7,12 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.IoFailures;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.thin.volume.PoolFiles;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
 /// The `StorageSystem` for a pool directory. It uses the pool's server if one is running, and
 /// otherwise the pool's files. The choice is made per call, so a server may start or stop between
 /// calls. Thread-safe.
-public final class DirectoryPool extends ForwardingSystem {
+public final class DirectoryPool extends ForwardingStorageSystem {
   private final Path directory;
   private final PoolSystem local;
 
@@ -100,25 +100,25 @@ public final class DirectoryPool extends ForwardingSystem {
   }
 
   @Override
-  protected <T> T forward(Operation<T> operation) throws StorageFailure {
+  protected <T> T forward(Operation<T> operation) throws StorageSystemException {
     var server = findServer();
     if (server.isPresent()) {
-      return operation.on(server.get());
+      return operation.apply(server.get());
     }
     try {
-      return operation.on(local);
-    } catch (StorageFailure.Busy busy) {
+      return operation.apply(local);
+    } catch (StorageSystemException.Busy busy) {
       // A starting server may have locked the files.
-      return operation.on(findServer().orElseThrow(() -> busy));
+      return operation.apply(findServer().orElseThrow(() -> busy));
     }
   }
 
-  private Optional<RemoteSystem> findServer() throws StorageFailure {
+  private Optional<RemoteSystem> findServer() throws StorageSystemException {
     try {
       var server = kept;
       return server.isPresent() ? server : lookForServer();
     } catch (IOException e) {
-      throw IoFailures.of("reach the pool of " + name(), e);
+      throw IoExceptionMapper.map("reach the pool of " + name(), e);
     }
   }
 
@@ -152,36 +152,36 @@ public final class DirectoryPool extends ForwardingSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     var server = remote;
     return server.isPresent() ? server.get().preview(change) : local.preview(change);
   }
 
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     return change(target -> target.apply(plan, progress));
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
-    return change(target -> target.finish(half, progress));
+  public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) throws StorageSystemException {
+    return change(target -> target.resume(half, progress));
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageSystemException {
     return change(target -> target.undo(half, progress));
   }
 
   /// The caller may rely on the server to audit the change, so there is no fallback to the files.
-  private Outcome change(Operation<Outcome> change) throws StorageFailure {
+  private PlanOutcome change(Operation<PlanOutcome> change) throws StorageSystemException {
     boolean wasServed = recordsChanges();
     return forward(target -> {
       if (wasServed && target.equals(local)) {
-        throw new StorageFailure.Moved(
+        throw new StorageSystemException.StalePlan(
             "the server for %s stopped after the change was planned; plan again"
                 .formatted(directory));
       }
-      return change.on(target);
+      return change.apply(target);
     });
   }
 }

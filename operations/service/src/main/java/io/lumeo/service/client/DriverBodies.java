@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ public final class DriverBodies {
   public record Details(Object fields) {}
 
   /// The result of [io.lumeo.storage.StorageSystem#unmodifiedExtents].
-  public record UnmodifiedExtents(List<Extent> extents) {}
+  public record UnmodifiedExtents(List<VolumeRange> extents) {}
 
   /// The owner's one-time sign-in link, valid for ten minutes.
   public record LinkView(String path) {}

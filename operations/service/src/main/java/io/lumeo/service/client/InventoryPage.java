@@ -2,7 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
           like.kind(),
           like.sizeBytes(),
           like.path(),
-          data == null ? null : new Usage(data.sizeBytes(), usedBytes),
+          data == null ? null : new SpaceUsage(data.sizeBytes(), usedBytes),
           origin,
           createdAt,
           tags,

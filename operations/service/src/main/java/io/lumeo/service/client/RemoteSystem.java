@@ -12,25 +12,25 @@ import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
 import io.lumeo.service.client.DriverBodies.UsageView;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoFailures;
+import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.BlockDeviceParts;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.content.Delta;
-import io.lumeo.storage.content.Extent;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.Purpose;
+import io.lumeo.storage.plan.ChangeAuditContext;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name the caller's name for the system; the server may use another
 record RemoteSystem(
-    String name, ServerClient server, Function<StorageSystem, CloneInspector> inspections)
+    String name, ServerClient server, Function<StorageSystem, CloneBasedInspector> inspections)
     implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
@@ -67,7 +67,7 @@ record RemoteSystem(
   /// The result is consistent unless the pool changes continuously; then each volume is
   /// individually correct.
   @Override
-  public Inventory inventory() throws StorageFailure {
+  public Inventory inventory() throws StorageSystemException {
     for (int look = 1; ; look++) {
       var page = page("");
       var first = page.system();
@@ -90,7 +90,7 @@ record RemoteSystem(
     }
   }
 
-  private InventoryPage page(String after) throws StorageFailure {
+  private InventoryPage page(String after) throws StorageSystemException {
     return server.get(
         SYSTEM + "/inventory?limit=" + ServerClient.PAGE + "&after=" + encode(after),
         InventoryPage.class);
@@ -101,7 +101,7 @@ record RemoteSystem(
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     var details = new LinkedHashMap<String, @Nullable Object>();
     if (server.get(SYSTEM + "/inventory/" + encode(uuid), Details.class).fields()
         instanceof Map<?, ?> fields) {
@@ -111,7 +111,7 @@ record RemoteSystem(
   }
 
   @Override
-  public List<UsageSample> usage() throws StorageFailure {
+  public List<UsageSample> usage() throws StorageSystemException {
     var seen = inventory();
     return Stream.concat(
             seen.pools().stream()
@@ -124,7 +124,7 @@ record RemoteSystem(
   }
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     var snapshots =
         inventory().volumes().stream()
             .filter(volume -> volume.isSnapshot() && volume.pool().equals(pool))
@@ -137,7 +137,7 @@ record RemoteSystem(
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var batch : volumes.stream().gather(Gatherers.windowFixed(MOST_COUNTED)).toList()) {
       var request = new UsageRequest(batch);
@@ -150,13 +150,13 @@ record RemoteSystem(
   }
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     return delta(snapshot, base, 0, Integer.MAX_VALUE);
   }
 
   @Override
-  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageFailure {
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
     var since = base == null ? "" : "since=" + encode(base) + "&";
     var path = SYSTEM + "/snapshots/" + encode(snapshot) + "/changes?" + since;
     var all = new ArrayList<ChangedExtent>();
@@ -171,7 +171,7 @@ record RemoteSystem(
   }
 
   @Override
-  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     return server
         .get(
             SYSTEM + "/inventory/" + encode(snapshot) + "/unmodified",
@@ -180,37 +180,37 @@ record RemoteSystem(
   }
 
   @Override
-  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     var found =
         inventory()
             .volume(volume)
             .orElseThrow(() ->
-                new StorageFailure.NotFound(
+                new StorageSystemException.NotFound(
                     "volume %s does not exist in the pool"
                         .formatted(HumanFormat.sanitize(volume))));
-    BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
+    BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
     var export =
         found.isIncompleteCopy()
             ? OpenPool.INCOMPLETE_EXPORT_PREFIX + found.storedName()
             : found.uuid();
     try {
-      return new BlockDeviceParts(found.name(), server.open(export), () -> {}, parts);
+      return new BlockDeviceRangeChannel(found.name(), server.open(export), () -> {}, parts);
     } catch (IOException e) {
-      throw IoFailures.of("open a volume of " + name, e);
+      throw IoExceptionMapper.map("open a volume of " + name, e);
     }
   }
 
   // --- changes
 
   @Override
-  public Plan plan(Change change) throws StorageFailure {
+  public Plan plan(Change change) throws StorageSystemException {
     return named(server.ask(PLANS, change, Plan.class));
   }
 
   /// The server plans from its cached inventory, so this is fast.
   @Override
-  public Plan preview(Change change) throws StorageFailure {
+  public Plan preview(Change change) throws StorageSystemException {
     return plan(change);
   }
 
@@ -219,11 +219,11 @@ record RemoteSystem(
   }
 
   @Override
-  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
-    return run(plan, "apply" + Purpose.current().map(RemoteSystem::query).orElse(""), progress);
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return run(plan, "apply" + ChangeAuditContext.current().map(RemoteSystem::query).orElse(""), progress);
   }
 
-  private static String query(Purpose purpose) {
+  private static String query(ChangeAuditContext purpose) {
     var reason = purpose.reason();
     return "?verb=%s&reason=%s"
         .formatted(
@@ -232,37 +232,37 @@ record RemoteSystem(
   }
 
   /// Sends only the plan's ID: the server executes only plans that it created.
-  private Outcome run(Plan plan, String verb, ProgressMonitor progress) throws StorageFailure {
+  private PlanOutcome run(Plan plan, String verb, ProgressMonitor progress) throws StorageSystemException {
     var what = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
     var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
-    return server.work(path, null, Outcome.class, what, progress);
+    return server.work(path, null, PlanOutcome.class, what, progress);
   }
 
   /// Inspection leftovers are detected and removed in this process, where they may still be
   /// mounted.
   @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
     var begun =
         server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
-            .filter(half -> !CloneInspector.isLeftover(half))
+            .filter(half -> !CloneBasedInspector.isLeftover(half))
             .map(half -> new UnfinishedPlan(named(half.plan()), half.begunAt(), half.stepsDone()));
     return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
-    return CloneInspector.isLeftover(half)
+  public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) throws StorageSystemException {
+    return CloneBasedInspector.isLeftover(half)
         ? inspections.apply(this).removeLeftover(half)
         : run(half.plan(), "finish", progress);
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
+  public PlanOutcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageSystemException {
     return run(half.plan(), "undo", progress);
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections.apply(this).inspect(request, progress);
   }
 }

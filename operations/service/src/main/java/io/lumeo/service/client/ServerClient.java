@@ -12,7 +12,7 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.DriverBodies.LinkView;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -86,23 +86,23 @@ public final class ServerClient {
 
   /// The URL of a new link that signs the server's owner in to the console.
   ///
-  /// @throws StorageFailure if the server is unreachable or returns an error
-  public String signInLink() throws StorageFailure {
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public String signInLink() throws StorageSystemException {
     var path = ask("/api/v1/links", null, LinkView.class).path();
     return "http://" + SocketAddressFormatter.format(server.rest()) + path;
   }
 
   /// The kernel's status line of the pool.
   ///
-  /// @throws StorageFailure if the server is unreachable or returns an error
-  public StatusView status() throws StorageFailure {
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public StatusView status() throws StorageSystemException {
     return get(SYSTEM + "/pools/" + DriverBodies.OWN + "/status", StatusView.class);
   }
 
   /// Lists the NBD exports and their clients.
   ///
-  /// @throws StorageFailure if the server is unreachable or returns an error
-  public List<ExportView> exports() throws StorageFailure {
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public List<ExportView> exports() throws StorageSystemException {
     var all = new ArrayList<ExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
@@ -144,18 +144,18 @@ public final class ServerClient {
 
   // --- requests
 
-  <T> T get(String path, Class<T> type) throws StorageFailure {
+  <T> T get(String path, Class<T> type) throws StorageSystemException {
     return exchange(
         false, () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, looking)), type));
   }
 
-  <T> List<T> list(String path, Class<T> type) throws StorageFailure {
+  <T> List<T> list(String path, Class<T> type) throws StorageSystemException {
     return exchange(
         false, () -> JsonRecordMapper.listFromTree(body(http.send("GET", path, null, looking)), type));
   }
 
   /// Posts a short request.
-  <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageFailure {
+  <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageSystemException {
     return exchange(
         false, () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, looking)), type));
   }
@@ -163,9 +163,9 @@ public final class ServerClient {
   /// Posts a long-running request. If `progress` cancels it, the server stops at its next safe
   /// point.
   <T> T work(String path, @Nullable Object body, Class<T> type, String what, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (progress.isCancelled()) {
-      throw new StorageFailure.Cancelled("stopped before it could " + what);
+      throw new StorageSystemException.Cancelled("stopped before it could " + what);
     }
     return exchange(
         true, () -> JsonRecordMapper.fromTree(body(http.watch(path, body, what, progress, working)), type));
@@ -176,7 +176,7 @@ public final class ServerClient {
   }
 
   private static @Nullable Object body(ServerRequests.Response response)
-      throws StorageFailure, InvalidJsonException {
+      throws StorageSystemException, InvalidJsonException {
     if (response.status() >= 400) {
       throw toFailure(JsonRecordMapper.fromTree(response.body(), ErrorResponse.class));
     }
@@ -184,31 +184,31 @@ public final class ServerClient {
   }
 
   private interface Exchange<T> {
-    T run() throws StorageFailure, IOException;
+    T run() throws StorageSystemException, IOException;
   }
 
   /// Runs a request and converts transport errors to storage exceptions.
-  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageFailure {
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageSystemException {
     try {
       return exchange.run();
     } catch (InvalidJsonException e) {
       throw senseless(e);
     } catch (StorageException.Denied e) {
-      throw new StorageFailure.Denied(
+      throw new StorageSystemException.Denied(
           String.valueOf(e.getMessage())); // a different server responded
     } catch (ConnectException e) {
       throw silent(false, e);
     } catch (SocketTimeoutException e) {
       throw silent(isWork, e);
     } catch (InterruptedIOException e) {
-      throw new StorageFailure.Cancelled(String.valueOf(e.getMessage()));
+      throw new StorageSystemException.Cancelled(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw silent(isWork, e);
     }
   }
 
-  private static StorageFailure silent(boolean mayHaveWorked, IOException cause) {
-    return new StorageFailure.Unreachable(
+  private static StorageSystemException silent(boolean mayHaveWorked, IOException cause) {
+    return new StorageSystemException.Unreachable(
         "the server is not responding (%s); check whether it is still running%s"
             .formatted(
                 cause.getMessage(),
@@ -217,33 +217,33 @@ public final class ServerClient {
   }
 
   /// The server is at fault, so the advice for clients is left out.
-  private static StorageFailure senseless(InvalidJsonException cause) {
-    return new StorageFailure.Unreachable(
+  private static StorageSystemException senseless(InvalidJsonException cause) {
+    return new StorageSystemException.Unreachable(
         "invalid response from the server (%s); check that it runs the same Lumeo version"
             .formatted(cause.problem().detail()),
         cause);
   }
 
   /// The failure that the server has reported.
-  static StorageFailure toFailure(ErrorResponse error) {
+  static StorageSystemException toFailure(ErrorResponse error) {
     var reason = error.reason();
     var steps = error.remedies().toArray(Remedy[]::new);
     return switch (error.code()) {
-      case NOT_FOUND -> new StorageFailure.NotFound(reason, steps);
-      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(reason, steps);
-      case BUSY, TOO_MANY -> new StorageFailure.Busy(reason, steps);
-      case MOVED, CHANGED -> new StorageFailure.Moved(reason, steps);
-      case DENIED, UNAUTHORIZED -> new StorageFailure.Denied(reason, steps);
-      case READ_ONLY -> new StorageFailure.ReadOnly(reason, steps);
-      case REFUSED -> new StorageFailure.Refused(reason, steps);
-      case UNSUPPORTED -> new StorageFailure.Unsupported(reason, steps);
-      case OUT_OF_SPACE -> new StorageFailure.OutOfSpace(reason, 0, steps);
-      case DAMAGED -> new StorageFailure.Damaged(reason, new IOException(error.title()), steps);
-      case PARTIAL -> new StorageFailure.Partial(reason, new IOException(error.title()), steps);
-      case FAILED -> new StorageFailure.Unreachable(reason, steps);
-      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageFailure.TimedOut(reason, steps);
+      case NOT_FOUND -> new StorageSystemException.NotFound(reason, steps);
+      case ALREADY_EXISTS -> new StorageSystemException.AlreadyExists(reason, steps);
+      case BUSY, TOO_MANY -> new StorageSystemException.Busy(reason, steps);
+      case MOVED, CHANGED -> new StorageSystemException.StalePlan(reason, steps);
+      case DENIED, UNAUTHORIZED -> new StorageSystemException.Denied(reason, steps);
+      case READ_ONLY -> new StorageSystemException.ReadOnly(reason, steps);
+      case REFUSED -> new StorageSystemException.Refused(reason, steps);
+      case UNSUPPORTED -> new StorageSystemException.Unsupported(reason, steps);
+      case OUT_OF_SPACE -> new StorageSystemException.OutOfSpace(reason, 0, steps);
+      case DAMAGED -> new StorageSystemException.Damaged(reason, new IOException(error.title()), steps);
+      case PARTIAL -> new StorageSystemException.PartiallyApplied(reason, new IOException(error.title()), steps);
+      case FAILED -> new StorageSystemException.Unreachable(reason, steps);
+      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageSystemException.TimedOut(reason, steps);
       case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->
-          new StorageFailure.InvalidArgument(reason, steps);
+          new StorageSystemException.InvalidArgument(reason, steps);
       case COMMAND_FAILED,
           IO_ERROR,
           INTERNAL,
@@ -253,9 +253,9 @@ public final class ServerClient {
           PROVIDER_UNAVAILABLE,
           KEY_REUSED,
           BAD_REQUEST ->
-          new StorageFailure.CommandFailed(reason, steps);
+          new StorageSystemException.CommandFailed(reason, steps);
       default ->
-          new StorageFailure.CommandFailed(
+          new StorageSystemException.CommandFailed(
               "the server returned %d: %s".formatted(error.status(), error.detail()));
     };
   }

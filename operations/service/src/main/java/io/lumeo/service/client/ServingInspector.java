@@ -6,8 +6,8 @@ import io.lumeo.block.OverlayDevice;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.pools.FileSystemInspector;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
@@ -26,9 +26,9 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
   }
 
   @Override
-  public Inspection inspect(
+  public InspectionReport inspect(
       String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     try (var scratch = temporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);
         var server = temporary(() -> TemporaryNbdServer.start(overlay))) {
@@ -49,7 +49,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
   }
 
   /// Creates a resource that needs temporary files. A failure is not attributed to the pool.
-  private static <T> T temporary(Making<T> making) throws StorageFailure {
+  private static <T> T temporary(Making<T> making) throws StorageSystemException {
     try {
       return making.make();
     } catch (IOException e) {
@@ -57,8 +57,8 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
     }
   }
 
-  private static StorageFailure noRoom(IOException cause) {
-    return new StorageFailure.OutOfSpace(
+  private static StorageSystemException noRoom(IOException cause) {
+    return new StorageSystemException.OutOfSpace(
         ("cannot write the inspection's temporary files: %s; free space in the temporary"
             + " directory, or inspect a clone manually")
             .formatted(cause.getMessage()),
@@ -78,7 +78,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageFailure {
+  public void removeLeftover(String inspection) throws StorageSystemException {
     host.removeLeftover(inspection);
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeys;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record AccessKeyService(ChosenCluster cluster) {
   /// Lists the access keys.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public List<AccessKeyView> list() throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public List<AccessKeyView> list() throws StorageSystemException {
     return with("list the keys", AccessKeys::list);
   }
 
@@ -26,11 +26,11 @@ public record AccessKeyService(ChosenCluster cluster) {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null until it is revoked
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
   public AccessKeys.Issued create(
       String name, UserRole role, List<String> limits, @Nullable Duration validFor)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return cluster.change(
         "key.create",
         "keys/" + name,
@@ -40,9 +40,9 @@ public record AccessKeyService(ChosenCluster cluster) {
 
   /// Enables a key that a restore has suspended.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public AccessKey confirm(String name) throws StorageFailure, IOException {
+  public AccessKey confirm(String name) throws StorageSystemException, IOException {
 
     var key = with("confirm the key", keys -> keys.named(name));
     cluster.change(
@@ -61,9 +61,9 @@ public record AccessKeyService(ChosenCluster cluster) {
 
   /// Revokes a key, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public AccessKey revoke(String name) throws StorageFailure, IOException {
+  public AccessKey revoke(String name) throws StorageSystemException, IOException {
 
     var key = with("revoke the key", keys -> keys.named(name));
     cluster.context().confirm("clients that use key '%s' will lose access".formatted(key.name()));
@@ -90,7 +90,7 @@ public record AccessKeyService(ChosenCluster cluster) {
     T with(AccessKeys keys) throws IOException;
   }
 
-  private <T> T with(String what, Work<T> work) throws StorageFailure {
+  private <T> T with(String what, Work<T> work) throws StorageSystemException {
     try {
       return cluster
           .administration()

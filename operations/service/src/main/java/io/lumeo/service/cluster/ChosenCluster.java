@@ -10,10 +10,10 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -38,10 +38,10 @@ public record ChosenCluster(
 
   /// Selects a cluster of a server, which audits each request itself.
   ///
-  /// @throws StorageFailure if the system is not a cluster
+  /// @throws StorageSystemException if the system is not a cluster
   /// @throws IOException if the system does not exist
   public static ChosenCluster of(ServerContext context, String name)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var system = context.open(name).host().system();
     return new ChosenCluster(
         context,
@@ -54,10 +54,10 @@ public record ChosenCluster(
   /// Selects the cluster of `--credentials`, otherwise the default system if it is a cluster,
   /// otherwise the only cluster.
   ///
-  /// @throws StorageFailure if no cluster is found or the choice is ambiguous
+  /// @throws StorageSystemException if no cluster is found or the choice is ambiguous
   /// @throws IOException if the configuration is unreadable or invalid
   public static ChosenCluster of(LocalContext context, @Nullable Path credentials)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
 
     if (credentials != null) {
       var directory = credentials.toAbsolutePath();
@@ -78,12 +78,12 @@ public record ChosenCluster(
             .filter(target -> target.reader().extension(ClusterAdministration.class).isPresent())
             .toList();
     if (clusters.isEmpty()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "no cluster found; specify one with --dir, --config or --credentials");
     }
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "several clusters found; select one with --host: "
               + String.join(", ", clusters.stream().map(LocatedSystem::prefix).toList()));
     }
@@ -92,15 +92,15 @@ public record ChosenCluster(
 
   /// Selects the cluster of an address, or the default cluster if the address has no SYSTEM.
   ///
-  /// @throws StorageFailure if no cluster is found or the choice is ambiguous
+  /// @throws StorageSystemException if no cluster is found or the choice is ambiguous
   /// @throws IOException if the configuration is unreadable or invalid
-  public static ChosenCluster of(LocalContext context, @Nullable Path credentials, Address address)
-      throws StorageFailure, IOException {
+  public static ChosenCluster of(LocalContext context, @Nullable Path credentials, StorageAddress address)
+      throws StorageSystemException, IOException {
     if (address.system().isEmpty()) {
       return of(context, credentials);
     }
     if (credentials != null) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "%s and --credentials both specify a cluster; use only one"
               .formatted(address.quoted()));
     }
@@ -108,7 +108,7 @@ public record ChosenCluster(
   }
 
   private static ChosenCluster located(LocalContext context, LocatedSystem target)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return new ChosenCluster(
         context,
         target.reader(),
@@ -118,12 +118,12 @@ public record ChosenCluster(
   }
 
   /// Looks up its volumes and snapshots, also by a time: `db@latest`.
-  NameResolver names() throws StorageFailure {
-    var outline = system.outline();
+  VolumeNameResolver names() throws StorageSystemException {
+    var outline = system.basicInventory();
     return target.isPresent()
         ? target.get().names(outline)
-        : new NameResolver(outline)
-            .selectingByTime(() -> ZonedDateTime.now(ZoneId.systemDefault()));
+        : new VolumeNameResolver(outline)
+            .withTimeSelection(() -> ZonedDateTime.now(ZoneId.systemDefault()));
   }
 
   /// Applies a change and audits it under the same verb as the REST API.
@@ -131,7 +131,7 @@ public record ChosenCluster(
   /// @param object `nodes/datanode-1`, or `cluster`
   /// @param what the text for the audit log
   <T> T change(String verb, String object, String what, ChangeService.Unplanned<T> change)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     context.requireNoDryRun(verb);
     if (target.isEmpty()) {
       return change.run();
@@ -150,8 +150,8 @@ public record ChosenCluster(
 
   /// Looks up a volume by its name, never by a time: a repeated script must not hit another
   /// snapshot.
-  String uuidOf(String volume) throws StorageFailure {
-    return new NameResolver(system.outline()).volumeOrSnapshot(volume).uuid();
+  String uuidOf(String volume) throws StorageSystemException {
+    return new VolumeNameResolver(system.basicInventory()).volumeOrSnapshot(volume).uuid();
   }
 
   Remedy remedy(RemedyAction action, String argument, String instruction) {

@@ -11,8 +11,8 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.local.Variables;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +33,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// @param data whether to include volumes and files
   /// @param keep null to delete none
   /// @param done receives the backup before older ones are deleted
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
       String where,
@@ -41,7 +41,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
       boolean data,
       @Nullable Duration keep,
       Consumer<BackupSummary> done)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
 
     var kind = data ? BackupKind.DATA : BackupKind.METADATA;
     try (var place = BackupPlace.of(where, variables::get)) {
@@ -67,9 +67,9 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// Makes a volume usable without the extents that have no replica, after confirmation.
   ///
   /// @param discard whether those extents read as zeroes instead of failing
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Salvaged salvage(Address volume, boolean discard) throws StorageFailure, IOException {
+  public Salvaged salvage(StorageAddress volume, boolean discard) throws StorageSystemException, IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
@@ -101,9 +101,9 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// Lets a restore proceed without these datanodes, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void restoreWithout(List<String> leftOut) throws StorageFailure, IOException {
+  public void restoreWithout(List<String> leftOut) throws StorageSystemException, IOException {
     var names = String.join(", ", leftOut);
     cluster
         .context()
@@ -120,18 +120,18 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// The state of a restore.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public RestoreReport restore(List<String> leftOut) throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public RestoreReport restore(List<String> leftOut) throws StorageSystemException {
     return cluster.administration().restore(leftOut);
   }
 
   /// Creates a volume from orphan extents, and returns its UUID.
   ///
   /// @param over the snapshot that it was cloned from, or null
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
   public String adopt(String found, String name, @Nullable String over)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var base = over == null ? null : cluster.uuidOf(over);
     return cluster.change(
         "cluster.adopt",
@@ -142,10 +142,10 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// Recovers the files that were written after the backup. In place, it needs confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public FileRecovery.Result recoverFiles(String directory, boolean inPlace)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     boolean dryRun = cluster.context().dryRun();
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
@@ -166,9 +166,9 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// Deletes the segments that files were recovered from, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void discardSegments(FileRecovery.Result result) throws StorageFailure, IOException {
+  public void discardSegments(FileRecovery.Result result) throws StorageSystemException, IOException {
     cluster
         .context()
         .confirm(
@@ -181,15 +181,15 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// Deletes orphan extents, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public RestoreReport discard(String found) throws StorageFailure, IOException {
+  public RestoreReport discard(String found) throws StorageSystemException, IOException {
     cluster.context().confirm(loss(restore(List.of()), found));
     return discard(cluster, found);
   }
 
   private static RestoreReport discard(ChosenCluster cluster, String found)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.discard",
         "cluster",
@@ -199,8 +199,8 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
   /// Describes the data lost by discarding an item.
   ///
-  /// @throws StorageFailure.NotFound if the report does not list it
-  private static String loss(RestoreReport report, String id) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if the report does not list it
+  private static String loss(RestoreReport report, String id) throws StorageSystemException {
     if (report.latecomers().contains(id)) {
       return "all replicas on %s will be deleted, including those newer than the cluster's"
           .formatted(id);
@@ -214,7 +214,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
             "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), meaning(found)))
         .findAny()
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "orphan extent group %s does not exist".formatted(id),
                 RemedyAction.SHOW_RESTORE.of().withInstruction("show the report with '{command}'")));
   }

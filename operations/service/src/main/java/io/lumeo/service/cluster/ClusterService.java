@@ -13,7 +13,7 @@ import io.lumeo.cluster.protocol.Software;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,30 +31,30 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Returns the cluster's status.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public ClusterView status() throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public ClusterView status() throws StorageSystemException {
     return cluster.administration().status();
   }
 
   /// Recomputes space usage.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public ClusterView scan() throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public ClusterView scan() throws StorageSystemException {
     return cluster.administration().scan();
   }
 
   /// Lists the extents of a volume or snapshot.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public List<ExtentView> extents(String volume) throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public List<ExtentView> extents(String volume) throws StorageSystemException {
     return cluster.administration().extents(cluster.names().volumeOrSnapshot(volume).uuid());
   }
 
   /// Begins or ends the maintenance or decommission of a datanode.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public NodeView setMode(String node, NodeMode mode) throws StorageFailure, IOException {
+  public NodeView setMode(String node, NodeMode mode) throws StorageSystemException, IOException {
     var verb =
         switch (mode) {
           case MAINTENANCE -> "node.maintenance";
@@ -70,9 +70,9 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Starts or stops a rebalance.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public void rebalance(boolean running) throws StorageFailure, IOException {
+  public void rebalance(boolean running) throws StorageSystemException, IOException {
     cluster.change(
         "cluster.change",
         "cluster",
@@ -83,9 +83,9 @@ public record ClusterService(ChosenCluster cluster) {
   /// Limits the rate of repair.
   ///
   /// @param bytesPerSecond for each datanode; 0 for no limit
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure, IOException {
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.change",
         "cluster",
@@ -102,16 +102,16 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Returns a datanode's scrub progress.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public ScrubView scrubStatus(String node) throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public ScrubView scrubStatus(String node) throws StorageSystemException {
     return cluster.administration().scrub(node, ScrubAction.NONE);
   }
 
   /// Starts or stops the scrub of a datanode.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public ScrubView scrub(String node, ScrubAction action) throws StorageFailure, IOException {
+  public ScrubView scrub(String node, ScrubAction action) throws StorageSystemException, IOException {
     return action == ScrubAction.NONE
         ? scrubStatus(node)
         : cluster.change(
@@ -123,9 +123,9 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Creates a single-use join token.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String newToken(Peer.Role role, Duration validFor) throws StorageFailure, IOException {
+  public String newToken(Peer.Role role, Duration validFor) throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
@@ -135,9 +135,9 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Adds the new disks in a running datanode's configuration file.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public AddedDisksView addDisks(String node) throws StorageFailure, IOException {
+  public AddedDisksView addDisks(String node) throws StorageSystemException, IOException {
     return cluster.change(
         "node.add-disks",
         "nodes/" + node,
@@ -147,10 +147,10 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Adds a master.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
   public NodeView addMaster(String node, String address, String raftAddress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return cluster.change(
         "node.create",
         "nodes/" + node,
@@ -160,9 +160,9 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Removes a node and revokes its certificate, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void remove(String node) throws StorageFailure, IOException {
+  public void remove(String node) throws StorageSystemException, IOException {
     int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
     cluster
         .context()
@@ -180,9 +180,9 @@ public record ClusterService(ChosenCluster cluster) {
 
   /// Revokes the certificate of a node or an administrator, after confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void revoke(Peer peer) throws StorageFailure, IOException {
+  public void revoke(Peer peer) throws StorageSystemException, IOException {
     var whose = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
     cluster.context().confirm(whose + " will be revoked");
     cluster.change(
@@ -198,10 +198,10 @@ public record ClusterService(ChosenCluster cluster) {
   /// Restarts the nodes one at a time, while the cluster stays healthy.
   ///
   /// @param all whether to include nodes that already run this version
-  /// @throws StorageFailure if the cluster is unhealthy or a restart fails
+  /// @throws StorageSystemException if the cluster is unhealthy or a restart fails
   /// @throws IOException if the audit log cannot be written
   public Upgrade upgrade(RestartCommand restart, boolean all, Consumer<String> progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var stop = cluster.context().requester().stop();
     var upgrade =
         cluster

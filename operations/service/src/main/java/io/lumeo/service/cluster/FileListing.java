@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ public record FileListing(
   }
 
   List<Row> rows(ClusterAdministration cluster, ServiceContext context)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (Stream.of(versions, trash, uploads).filter(given -> given).count() > 1 || limit < 1) {
       throw new StorageException.InvalidArgument(
           "--versions, --trash and --uploads are mutually exclusive, and the limit must be"
@@ -100,7 +100,7 @@ public record FileListing(
   }
 
   private List<Row> files(ClusterAdministration cluster, ServiceContext context)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var scope = versions ? FileQuery.Scope.VERSIONS : FileQuery.Scope.CURRENT;
     var query =
         new FileQuery(

@@ -13,8 +13,8 @@ import io.lumeo.fuse.DirectoryMount;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.StopSignal;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthStatus;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ public record FileService(ChosenCluster cluster) {
   /// The cluster's health and file totals.
   ///
   /// @param files null if the masters have no quorum
-  public record Status(Health.State health, String healthReason, @Nullable FileTotals files) {}
+  public record Status(HealthStatus.State health, String healthReason, @Nullable FileTotals files) {}
 
   /// The result of verifying a file.
   ///
@@ -46,9 +46,9 @@ public record FileService(ChosenCluster cluster) {
 
   /// Returns the health and file totals.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public Status status() throws StorageFailure, IOException {
+  public Status status() throws StorageSystemException, IOException {
     var health = cluster.administration().status();
     var files = health.stale() ? null : withFiles("count the files", ClusterFiles::totals);
     return new Status(health.health(), health.healthReason(), files);
@@ -56,19 +56,19 @@ public record FileService(ChosenCluster cluster) {
 
   /// Lists files.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the request is invalid
-  public List<FileListing.Row> list(FileListing listing) throws StorageFailure, IOException {
+  public List<FileListing.Row> list(FileListing listing) throws StorageSystemException, IOException {
     return listing.rows(cluster.administration(), cluster.context());
   }
 
   /// Stores a local file atomically. Replacing one whose versions are not kept needs confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the source cannot be read
   public FileVersion upload(
       Path source, String target, Map<String, String> given, boolean resumable)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     cluster.context().requireNoDryRun("an upload");
     return withFiles(
         "upload " + source,
@@ -85,9 +85,9 @@ public record FileService(ChosenCluster cluster) {
 
   /// Fetches a file into a local file or directory. Overwriting needs confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the target cannot be written
-  public FileVersion download(String name, Path target) throws StorageFailure, IOException {
+  public FileVersion download(String name, Path target) throws StorageSystemException, IOException {
     cluster.context().requireNoDryRun("a download");
     return withFiles(
         "download " + name,
@@ -106,9 +106,9 @@ public record FileService(ChosenCluster cluster) {
 
   /// Writes a file's content to a stream.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public void download(String name, OutputStream out) throws StorageFailure, IOException {
+  public void download(String name, OutputStream out) throws StorageSystemException, IOException {
     withFiles(
         "download " + name,
         files -> {
@@ -120,10 +120,10 @@ public record FileService(ChosenCluster cluster) {
 
   /// Moves a file to the trash, or with `now` deletes it permanently.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public Outcome delete(String name, boolean now, boolean recursive)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return change(
         "file.delete",
         "delete " + name,
@@ -132,26 +132,26 @@ public record FileService(ChosenCluster cluster) {
 
   /// Restores a file from the trash, or makes an old version the latest.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Outcome restore(String name, boolean recursive) throws StorageFailure, IOException {
+  public Outcome restore(String name, boolean recursive) throws StorageSystemException, IOException {
     return change(
         "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   /// Deletes an unfinished upload.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public Outcome abort(long id) throws StorageFailure, IOException {
+  public Outcome abort(long id) throws StorageSystemException, IOException {
     return change("file.abort", "abort upload " + id, (changes, _) -> changes.abort(id));
   }
 
   /// Verifies every replica or fragment of a file, and repairs damaged ones.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public Verified verify(String name) throws StorageFailure, IOException {
+  public Verified verify(String name) throws StorageSystemException, IOException {
     return withFiles(
         "verify " + name,
         files -> {
@@ -181,10 +181,10 @@ public record FileService(ChosenCluster cluster) {
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
   /// @param mounted receives the normalized prefix
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the mount fails
   public void mount(Path directory, String shown, boolean readOnly, Consumer<String> mounted)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var prefix = FileNames.asDirectory(shown);
     withFiles(
         "mount the files",
@@ -201,17 +201,17 @@ public record FileService(ChosenCluster cluster) {
 
   /// Lists the directory rules.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public List<DirectoryRule> rules() throws StorageFailure, IOException {
+  public List<DirectoryRule> rules() throws StorageSystemException, IOException {
     return withFiles("list the rules", ClusterFiles::rules);
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Outcome rule(RuleRequest request) throws StorageFailure, IOException {
+  public Outcome rule(RuleRequest request) throws StorageSystemException, IOException {
     var outcome = change("file.rule", request.what(), (changes, _) -> changes.rule(request));
     if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().coding() != null) {
       cluster
@@ -224,9 +224,9 @@ public record FileService(ChosenCluster cluster) {
 
   /// Frees the space of deleted files now.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileTotals collectGarbage() throws StorageFailure, IOException {
+  public FileTotals collectGarbage() throws StorageSystemException, IOException {
     return withFiles(
         "collect garbage",
         files -> {
@@ -259,7 +259,7 @@ public record FileService(ChosenCluster cluster) {
   }
 
   private Outcome change(String verb, String what, Preparation preparation)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return withFiles(
         what,
         files -> {
@@ -270,7 +270,7 @@ public record FileService(ChosenCluster cluster) {
         });
   }
 
-  private static Outcome make(String what, FileChanges.Agreed change) throws StorageFailure {
+  private static Outcome make(String what, FileChanges.Agreed change) throws StorageSystemException {
     try {
       return change.make();
     } catch (IOException e) {
@@ -279,7 +279,7 @@ public record FileService(ChosenCluster cluster) {
   }
 
   private <T> T withFiles(String what, ClusterAdministration.FileWork<T> work)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return cluster.administration().withFiles(what, work);
   }
 

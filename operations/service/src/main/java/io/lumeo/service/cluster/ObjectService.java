@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.s3.Buckets;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
@@ -26,9 +26,9 @@ public record ObjectService(ChosenCluster cluster) {
 
   /// Lists the buckets.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public List<BucketView> buckets() throws StorageFailure, IOException {
+  public List<BucketView> buckets() throws StorageSystemException, IOException {
     return withFiles(files -> {
       var buckets = buckets(files);
       var views = new ArrayList<BucketView>();
@@ -43,9 +43,9 @@ public record ObjectService(ChosenCluster cluster) {
 
   /// Creates a bucket.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void createBucket(String name) throws StorageFailure, IOException {
+  public void createBucket(String name) throws StorageSystemException, IOException {
     change(files -> {
       buckets(files).add(name);
       return name;
@@ -54,9 +54,9 @@ public record ObjectService(ChosenCluster cluster) {
 
   /// Deletes an empty bucket.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void deleteBucket(String name) throws StorageFailure, IOException {
+  public void deleteBucket(String name) throws StorageSystemException, IOException {
     change(files -> {
       buckets(files).remove(name);
       return name;
@@ -65,24 +65,24 @@ public record ObjectService(ChosenCluster cluster) {
 
   /// Lists one page of files.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
-  public FilePage list(FileQuery query) throws StorageFailure {
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public FilePage list(FileQuery query) throws StorageSystemException {
     return cluster.administration().listFiles(query, false);
   }
 
   /// The file whose current version has this ID.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileVersion file(long id) throws StorageFailure, IOException {
+  public FileVersion file(long id) throws StorageSystemException, IOException {
     return withFiles(files -> current(files, id));
   }
 
   /// Writes a file's content to a stream.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public void download(FileVersion file, OutputStream out) throws StorageFailure, IOException {
+  public void download(FileVersion file, OutputStream out) throws StorageSystemException, IOException {
     withFiles(files -> {
       try (var content = files.read(file, 0, file.sizeBytes())) {
         return content.transferTo(out);
@@ -93,9 +93,9 @@ public record ObjectService(ChosenCluster cluster) {
   /// Deletes a file. An ID identifies one version, so a caller with a stale listing cannot delete a
   /// newer file.
   ///
-  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void delete(long id) throws StorageFailure, IOException {
+  public void delete(long id) throws StorageSystemException, IOException {
     change(files -> {
       var file = current(files, id);
       return files.delete(file.path(), new Precondition.HasEtag(file.etag()));
@@ -109,13 +109,13 @@ public record ObjectService(ChosenCluster cluster) {
         .orElseThrow(() -> FileVersion.notFound(id));
   }
 
-  private void change(ClusterAdministration.FileWork<?> work) throws StorageFailure, IOException {
+  private void change(ClusterAdministration.FileWork<?> work) throws StorageSystemException, IOException {
     cluster.context().requireNoDryRun("changing a bucket or an object");
     withFiles(work);
   }
 
   private <T> T withFiles(ClusterAdministration.FileWork<T> work)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return cluster.administration().withFiles("access the files", work);
   }
 

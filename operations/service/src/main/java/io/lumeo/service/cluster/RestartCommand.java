@@ -6,7 +6,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +27,9 @@ public record RestartCommand(List<String> words, Duration deadline)
 
   /// The command line for one node.
   ///
-  /// @throws StorageFailure.Refused if its name or address could be interpreted as an option or a
+  /// @throws StorageSystemException.Refused if its name or address could be interpreted as an option or a
   ///     command
-  List<String> wordsFor(RollingUpgrade.Step step) throws StorageFailure {
+  List<String> wordsFor(RollingUpgrade.Step step) throws StorageSystemException {
     var node = harmless(step.node());
     var address = harmless(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
     return words.stream()
@@ -41,7 +41,7 @@ public record RestartCommand(List<String> words, Duration deadline)
   }
 
   @Override
-  public void of(RollingUpgrade.Step step) throws StorageFailure {
+  public void of(RollingUpgrade.Step step) throws StorageSystemException {
     var asked = HostCommand.of(wordsFor(step));
     // In a session of its own, so that Ctrl-C cannot end it between a node's stop and its start.
     var line = new ArrayList<>(List.of("setsid", "--wait"));
@@ -55,20 +55,20 @@ public record RestartCommand(List<String> words, Duration deadline)
     try {
       var result = LocalCommandRunner.direct().run(command);
       if (!result.succeeded()) {
-        throw new StorageFailure.CommandFailed(
+        throw new StorageSystemException.CommandFailed(
             "%s failed: %s".formatted(asked, result.errorLine()));
       }
     } catch (HostCommandException e) {
-      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
+      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageFailure.Cancelled("the restart was interrupted");
+      throw new StorageSystemException.Cancelled("the restart was interrupted");
     }
   }
 
-  private static String harmless(String word) throws StorageFailure {
+  private static String harmless(String word) throws StorageSystemException {
     if (!HARMLESS.matcher(word).matches()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "'%s' is not safe to use in a command; change the node's name or address"
               .formatted(HumanFormat.sanitize(word)));
     }

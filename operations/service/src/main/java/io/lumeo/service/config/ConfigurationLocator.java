@@ -6,9 +6,9 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,9 +39,9 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
 
   /// Reads the system's inventory.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public NameResolver names(String system) throws StorageFailure, IOException {
+  public VolumeNameResolver names(String system) throws StorageSystemException, IOException {
     var file = fileOf(system);
     if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {
       throw file.missing(new ConfiguredHosts(environment).firstEntry(system));
@@ -49,8 +49,8 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     var configuration = file.read();
     var host = hostOf(system, configuration);
     var setup = new ConfiguredHosts(environment).setup(host, configuration.state(), false);
-    var name = system.isEmpty() ? pool(system).map(Address::systemOf).orElse(host.name()) : system;
-    return new NameResolver(setup.system().outline(), system, name);
+    var name = system.isEmpty() ? pool(system).map(StorageAddress::systemOf).orElse(host.name()) : system;
+    return new VolumeNameResolver(setup.system().basicInventory(), system, name);
   }
 
   private Optional<Path> pool(String system) throws IOException {
@@ -58,11 +58,11 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   }
 
   private Optional<Path> directory(String system) {
-    return Address.directoryOf(system).or(selector::directory);
+    return StorageAddress.directoryOf(system).or(selector::directory);
   }
 
   private static boolean isHostName(String system) {
-    return !system.isEmpty() && Address.directoryOf(system).isEmpty();
+    return !system.isEmpty() && StorageAddress.directoryOf(system).isEmpty();
   }
 
   /// As in `SystemLocator`, the default configuration takes precedence over a pool's.

@@ -10,7 +10,7 @@ import io.lumeo.configuration.syntax.Mistake;
 import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,17 +27,17 @@ public record ConfigurationService(ServiceContext context) {
 
   /// Returns the current main file.
   ///
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public ConfigurationView current() throws StorageFailure, IOException {
+  public ConfigurationView current() throws StorageSystemException, IOException {
     return view(store().sources(), versions().stream().findFirst().map(Version::number).orElse(0));
   }
 
   /// Returns a stored version.
   ///
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the version does not exist or cannot be read
-  public ConfigurationView version(int number) throws StorageFailure, IOException {
+  public ConfigurationView version(int number) throws StorageSystemException, IOException {
     return view(withHistory(history -> sources(history, number)), number);
   }
 
@@ -72,9 +72,9 @@ public record ConfigurationService(ServiceContext context) {
 
   /// The versions that were active, the latest first.
   ///
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public List<Version> versions() throws StorageFailure, IOException {
+  public List<Version> versions() throws StorageSystemException, IOException {
     return context.withState(
         context.configuration(),
         "configuration",
@@ -89,10 +89,10 @@ public record ConfigurationService(ServiceContext context) {
   ///
   /// @param from null for the latest version
   /// @param to null for the files as they are now
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
   public String diff(@Nullable Integer from, @Nullable Integer to)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return withHistory(history -> {
       int first = from == null ? latest(history) : from;
       return ConfigurationDiff.between(
@@ -106,10 +106,10 @@ public record ConfigurationService(ServiceContext context) {
   /// Activates an earlier version, after confirmation.
   ///
   /// @return the active version; empty if a dry run would change it
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the version does not exist or cannot be activated, or the caller
   ///     declines
-  public Optional<Version> rollBack(int number, String reason) throws StorageFailure, IOException {
+  public Optional<Version> rollBack(int number, String reason) throws StorageSystemException, IOException {
     var store = store();
     return withHistory(history -> {
       var sources = sources(history, number);
@@ -130,7 +130,7 @@ public record ConfigurationService(ServiceContext context) {
     T run(ConfigurationHistory history) throws IOException;
   }
 
-  private <T> T withHistory(HistoryQuery<T> query) throws StorageFailure, IOException {
+  private <T> T withHistory(HistoryQuery<T> query) throws StorageSystemException, IOException {
     return context.withState(
         context.configuration(),
         "configuration",

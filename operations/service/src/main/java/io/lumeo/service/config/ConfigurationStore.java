@@ -6,7 +6,7 @@ import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,9 +39,9 @@ public interface ConfigurationStore {
 
   /// Checks that [#replace] could write these files.
   ///
-  /// @throws StorageFailure if a file cannot be replaced
+  /// @throws StorageSystemException if a file cannot be replaced
   /// @throws IOException if the files are inaccessible
-  void checkWritable(List<SourceText> sources) throws StorageFailure, IOException;
+  void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException;
 
   /// Writes and activates other files. Nothing is written if they have errors.
   ///

@@ -14,8 +14,8 @@ import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.Database;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+  public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
     if (!current().isUnwritten()) {
       current().directory().checkReplaceable(sources);
     }
@@ -104,8 +104,8 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   @Override
   public Version replace(List<SourceText> before, List<SourceText> sources, String reason)
       throws IOException {
-    var locks = new ChangeLocks(file.parse(sources).state());
-    try (var _ = locks.take("configuration", file.path().toString())) {
+    var locks = new PoolLockManager(file.parse(sources).state());
+    try (var _ = locks.acquire("configuration", file.path().toString())) {
       if (!file.written().directory().read().equals(before)) {
         throw new StorageException.Busy(
             "%s or its conf.d was modified concurrently, so nothing was written; try again"
@@ -113,7 +113,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       }
       file.written().directory().replace(sources);
       return apply(reason);
-    } catch (StorageFailure notLocked) {
+    } catch (StorageSystemException notLocked) {
       throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
     }
   }

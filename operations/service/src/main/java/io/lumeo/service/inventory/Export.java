@@ -3,10 +3,10 @@ package io.lumeo.service.inventory;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.storage.Capability;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.RbdAddress;
 import java.io.IOException;
 import java.net.URI;
@@ -28,9 +28,9 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
   private static final int RECONNECT_SECONDS = 600;
 
   /// @param place the system's directory, or the options that select it, quoted for a shell
-  /// @throws StorageFailure.Unreachable if no client can reach the volume now
-  static Export of(LocatedSystem target, NameResolver names, Volume volume, String place)
-      throws StorageFailure, IOException {
+  /// @throws StorageSystemException.Unreachable if no client can reach the volume now
+  static Export of(LocatedSystem target, VolumeNameResolver names, Volume volume, String place)
+      throws StorageSystemException, IOException {
     var address = volume.attributes().address();
     if (address == null) {
       throw unreachable(target, names, volume, place);
@@ -40,7 +40,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
             && names
                 .inventory()
                 .pool(volume.pool())
-                .filter(pool -> pool.capabilities().contains(Capability.NODES))
+                .filter(pool -> pool.capabilities().contains(StorageCapability.NODES))
                 .isPresent();
     return of(address, volume.readOnly(), failsOver);
   }
@@ -66,13 +66,13 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     return lines;
   }
 
-  private static StorageFailure unreachable(
-      LocatedSystem target, NameResolver names, Volume volume, String place)
-      throws StorageFailure, IOException {
+  private static StorageSystemException unreachable(
+      LocatedSystem target, VolumeNameResolver names, Volume volume, String place)
+      throws StorageSystemException, IOException {
     var name = names.address(volume).quoted();
     var why = target.whyServerGivesNoAddress();
     if (why.isPresent()) {
-      return new StorageFailure.Unreachable("%s has no address: %s".formatted(name, why.get()));
+      return new StorageSystemException.Unreachable("%s has no address: %s".formatted(name, why.get()));
     }
     var remedy =
         names
@@ -84,7 +84,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
                     .formatted(
                         action.of().command(), action == RemedyAction.SERVE_POOL ? place : name))
             .orElse("");
-    return new StorageFailure.Unreachable("%s is not currently exported%s".formatted(name, remedy));
+    return new StorageSystemException.Unreachable("%s is not currently exported%s".formatted(name, remedy));
   }
 
   private static String disk(String address, boolean readOnly, boolean failsOver) {

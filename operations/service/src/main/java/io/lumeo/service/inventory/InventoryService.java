@@ -7,11 +7,11 @@ import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,13 +32,13 @@ public record InventoryService(LocalContext context) {
   ///
   /// @param usageLevels `warning` or `critical` by UUID, for pools that are nearly full
   public record Host(
-      Inventory inventory, Map<String, String> usageLevels, CommandTarget commands) {}
+      Inventory inventory, Map<String, String> usageLevels, RemedyTarget commands) {}
 
   /// Lists pools.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Listing<PoolRow> pools(@Nullable Address address) throws StorageFailure, IOException {
+  public Listing<PoolRow> pools(@Nullable StorageAddress address) throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();
     return list(
         address,
@@ -52,9 +52,9 @@ public record InventoryService(LocalContext context) {
 
   /// The properties of a pool as JSON values, including those that only its driver has.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Map<String, @Nullable Object> pool(Address address) throws StorageFailure, IOException {
+  public Map<String, @Nullable Object> pool(StorageAddress address) throws StorageSystemException, IOException {
     return read(
         address,
         (target, names) -> {
@@ -73,9 +73,9 @@ public record InventoryService(LocalContext context) {
 
   /// Returns the full inventory of a system.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Host host(String system) throws StorageFailure, IOException {
+  public Host host(String system) throws StorageSystemException, IOException {
     var target = context.locator().locate(system);
     var inventory = target.reader().inventory();
     var levels = new HashMap<String, String>();
@@ -90,9 +90,9 @@ public record InventoryService(LocalContext context) {
 
   /// The usage on the default system, of one pool or volume or of all.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<UsageLine> usage(@Nullable String name) throws StorageFailure, IOException {
+  public List<UsageLine> usage(@Nullable String name) throws StorageSystemException, IOException {
     var system = context.locator().locate("").reader();
     var found = system.inventory();
     var lines = new ArrayList<UsageLine>();
@@ -103,7 +103,7 @@ public record InventoryService(LocalContext context) {
       }
     }
     if (name != null && lines.isEmpty()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "no usage data for %s on %s"
               .formatted(HumanFormat.sanitize(name), system.name()));
     }
@@ -112,21 +112,21 @@ public record InventoryService(LocalContext context) {
 
   /// How a client or a virtual machine reaches a volume.
   ///
-  /// @throws StorageFailure.Unreachable if none can now
-  public Export export(Address address) throws StorageFailure, IOException {
+  /// @throws StorageSystemException.Unreachable if none can now
+  public Export export(StorageAddress address) throws StorageSystemException, IOException {
     return read(
         address,
         (target, names) ->
             Export.of(
                 target,
                 names,
-                IncompleteCopies.check(names.volumeOrSnapshot(address.path())),
+                IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
                 place(target, context.selector())));
   }
 
   /// The location of a system, for a command that may run in another directory.
   private static String place(LocatedSystem target, SystemSelector options)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var directory = target.directory();
     if (directory.isPresent()) {
       return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
@@ -137,21 +137,21 @@ public record InventoryService(LocalContext context) {
   /// Reads a system while it is kept open.
   @FunctionalInterface
   interface Reading<T> {
-    T of(LocatedSystem target, NameResolver names) throws StorageFailure, IOException;
+    T of(LocatedSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
-  <T> T read(Address address, Reading<T> reading) throws StorageFailure, IOException {
+  <T> T read(StorageAddress address, Reading<T> reading) throws StorageSystemException, IOException {
     return read(context.locator().locate(address.system()), reading);
   }
 
-  private <T> T read(LocatedSystem target, Reading<T> reading) throws StorageFailure, IOException {
+  private <T> T read(LocatedSystem target, Reading<T> reading) throws StorageSystemException, IOException {
     return context.read(target, (_, names) -> reading.of(target, names));
   }
 
   /// Collects rows from the given system, or from all. An unreadable system is only a warning,
   /// unless the others return no rows: an empty list must mean that nothing exists.
-  <T> Listing<T> list(@Nullable Address address, Reading<List<T>> reading)
-      throws StorageFailure, IOException {
+  <T> Listing<T> list(@Nullable StorageAddress address, Reading<List<T>> reading)
+      throws StorageSystemException, IOException {
     if (address != null) {
       return new Listing<>(read(address, reading), true);
     }
@@ -167,7 +167,7 @@ public record InventoryService(LocalContext context) {
     for (var target : targets) {
       try {
         rows.addAll(read(target, noting));
-      } catch (StorageFailure | IOException failure) {
+      } catch (StorageSystemException | IOException failure) {
         leftOut.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }
     }
@@ -175,7 +175,7 @@ public record InventoryService(LocalContext context) {
     leftOut.forEach((name, failure) ->
         context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
     if (first != null) {
-      if (first.getValue() instanceof StorageFailure failure) {
+      if (first.getValue() instanceof StorageSystemException failure) {
         throw failure;
       }
       throw (IOException) first.getValue();

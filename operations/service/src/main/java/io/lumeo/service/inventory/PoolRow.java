@@ -3,8 +3,8 @@ package io.lumeo.service.inventory;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ public record PoolRow(
     String name,
     String address,
     String kind,
-    Health.State state,
+    HealthStatus.State state,
     String status,
     @Nullable Long usableSizeBytes,
     @Nullable Long usableFreeBytes,
@@ -39,10 +39,10 @@ public record PoolRow(
     String uuid) {
 
   /// @param usageLevel as [io.lumeo.service.local.LocatedSystem#usageLevel]
-  static PoolRow of(NameResolver names, Pool pool, @Nullable String usageLevel) {
+  static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
     var all =
         names.inventory().volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
-    var live = all.stream().filter(one -> !NameResolver.isTrashed(one)).toList();
+    var live = all.stream().filter(one -> !VolumeNameResolver.isTrashed(one)).toList();
     long snapshots = live.stream().filter(Volume::isSnapshot).count();
     var data = pool.data();
     var usable = pool.usable();
@@ -63,7 +63,7 @@ public record PoolRow(
         live.size() - snapshots,
         snapshots,
         all.size() - live.size(),
-        names.inventory().drawingFrom(pool).stream().mapToDouble(Volume::sizeBytes).sum()
+        names.inventory().volumesStoredIn(pool).stream().mapToDouble(Volume::sizeBytes).sum()
             / Math.max(1, data.sizeBytes()),
         pool.uuid());
   }

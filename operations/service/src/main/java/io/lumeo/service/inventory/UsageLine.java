@@ -1,14 +1,14 @@
 package io.lumeo.service.inventory;
 
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The usage of one pool or volume.
 public record UsageLine(
-    String name, String uuid, @Nullable Usage data, @Nullable Usage metadata, Health health) {
+    String name, String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {
 
   static UsageLine of(Inventory seen, UsageSample sample) {
     var name =

@@ -11,11 +11,11 @@ import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,10 +51,10 @@ public final class VolumeLister {
   ///
   /// @param address a system, pool or volume; null for all systems
   /// @param exact whether to count exclusive space now, which can take minutes
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Result list(@Nullable Address address, boolean exact, Predicate<Volume> filter)
-      throws StorageFailure, IOException {
+  public Result list(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
     var volumes = rows(address, exact, filter);
     return new Result(volumes, snapshotCount, now);
   }
@@ -62,10 +62,10 @@ public final class VolumeLister {
   /// The properties of one volume as JSON values, with its space counted now.
   ///
   /// @param tags selects the tags to include
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return new InventoryService(context)
         .read(
             ref.address(),
@@ -78,8 +78,8 @@ public final class VolumeLister {
   /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
   /// systems. The snapshots of a volume count as part of it.
   private Listing<VolumeRow> rows(
-      @Nullable Address address, boolean exact, Predicate<Volume> filter)
-      throws StorageFailure, IOException {
+      @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
     return new InventoryService(context)
         .list(
             address,
@@ -89,7 +89,7 @@ public final class VolumeLister {
               var volumes = new ArrayList<Volume>();
               for (var volume : names.inventory().volumes()) {
                 if (scope.test(volume)) {
-                  snapshotCount += volume.isSnapshot() && !NameResolver.isTrashed(volume) ? 1 : 0;
+                  snapshotCount += volume.isSnapshot() && !VolumeNameResolver.isTrashed(volume) ? 1 : 0;
                   if (filter.test(volume)) {
                     volumes.add(volume);
                   }
@@ -101,12 +101,12 @@ public final class VolumeLister {
   }
 
   private List<VolumeRow> rows(
-      NameResolver names, List<Volume> volumes, Map<String, Count> counts) {
+      VolumeNameResolver names, List<Volume> volumes, Map<String, Count> counts) {
     now = Collections.min(List.of(now, names.inventory().takenAt()));
     var trashed = new HashMap<String, Integer>();
     var snapshots = new HashMap<String, Integer>();
     for (var volume : names.inventory().volumes()) {
-      if (NameResolver.isTrashed(volume)) {
+      if (VolumeNameResolver.isTrashed(volume)) {
         trashed.merge(formerName(names, volume), 1, Integer::sum);
       }
       if (volume.isSnapshot()) {
@@ -117,7 +117,7 @@ public final class VolumeLister {
     for (var volume : volumes) {
       var address = names.address(volume).toString();
       // Only the names in the trash tell two of the same former name apart.
-      if (NameResolver.isTrashed(volume)
+      if (VolumeNameResolver.isTrashed(volume)
           && trashed.getOrDefault(formerName(names, volume), 0) == 1) {
         address =
             address.substring(0, address.length() - volume.name().length())
@@ -134,7 +134,7 @@ public final class VolumeLister {
   }
 
   /// The figures of a thin volume do not show that its pool accepts no more data.
-  private void warnOfUnwritablePools(NameResolver names, List<Volume> listed) {
+  private void warnOfUnwritablePools(VolumeNameResolver names, List<Volume> listed) {
     for (var pool : names.inventory().pools()) {
       var problem = whyUnwritable(pool);
       if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
@@ -165,8 +165,8 @@ public final class VolumeLister {
   }
 
   /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
-  private static NameResolver measured(
-      LocatedSystem target, NameResolver outline, Predicate<Volume> wanted) throws StorageFailure {
+  private static VolumeNameResolver measured(
+      LocatedSystem target, VolumeNameResolver outline, Predicate<Volume> wanted) throws StorageSystemException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
             .filter(
@@ -177,13 +177,13 @@ public final class VolumeLister {
   }
 
   private Map<String, @Nullable Object> fields(
-      LocatedSystem target, NameResolver names, Volume volume, UnaryOperator<List<String>> tags)
-      throws StorageFailure, IOException {
+      LocatedSystem target, VolumeNameResolver names, Volume volume, UnaryOperator<List<String>> tags)
+      throws StorageSystemException, IOException {
     var one = List.of(volume);
     var counts = counts(target, names.inventory(), one, false);
     try {
       counts.putAll(count(target, names.inventory(), one));
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       context.warn("cannot compute exclusive space: " + failure.getMessage());
     }
     var row = rows(names, one, counts).getFirst();
@@ -199,7 +199,7 @@ public final class VolumeLister {
     return fields;
   }
 
-  private static Predicate<Volume> within(NameResolver names, String path) throws StorageFailure {
+  private static Predicate<Volume> within(VolumeNameResolver names, String path) throws StorageSystemException {
     if (path.isEmpty()) {
       return _ -> true;
     }
@@ -225,7 +225,7 @@ public final class VolumeLister {
 
   private Map<String, Count> counts(
       LocatedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var counts = new HashMap<String, Count>();
     for (var pool : inventory.pools()) {
       var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
@@ -272,7 +272,7 @@ public final class VolumeLister {
   }
 
   private Map<String, Count> count(LocatedSystem target, Inventory inventory, List<Volume> volumes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(Activity.STEPS)) {
       return SpaceCounts.at(target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
@@ -304,25 +304,25 @@ public final class VolumeLister {
         volume.attributes().quotaBytes(),
         volume.attributes().externalOrigin(),
         volume.attributes().address(),
-        OwnTags.trashedUntilIn(volume.tags()).orElse(null),
+        VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
         volume.uuid());
   }
 
   private static String ownName(Volume volume) {
-    return OwnTags.trashedNameIn(volume.tags()).orElse(volume.name());
+    return VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name());
   }
 
   private static String kind(Volume volume) {
     if (volume.isIncompleteCopy()) {
       return "incomplete";
     }
-    if (volume.tags().contains(OwnTags.DIVERGED)) {
+    if (volume.tags().contains(VolumeTags.DIVERGED)) {
       return "diverged";
     }
     return volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone";
   }
 
-  private static String formerName(NameResolver names, Volume trashed) {
+  private static String formerName(VolumeNameResolver names, Volume trashed) {
     return names.ownerName(trashed).map(owner -> owner + "@").orElse("") + ownName(trashed);
   }
 }

@@ -4,9 +4,9 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LoopDevices;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,14 +46,14 @@ final class AttachedVolume implements AutoCloseable {
   /// @param sectorBytes the device's sector size; null for 512
   static AttachedVolume attach(
       HostCommands host, Path directory, String address, @Nullable Integer sectorBytes)
-      throws StorageFailure {
+      throws StorageSystemException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     var volume = new AttachedVolume(host, directory, address);
     try {
       volume.thread.start();
       volume.device = volume.awaitDevice(sectorBytes);
       return volume;
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       volume.close();
       throw e;
     }
@@ -70,7 +70,7 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Retries `losetup` until the file appears.
-  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageFailure {
+  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageSystemException {
     var attach = LoopDevices.attach(disk(directory), sectorBytes);
     long end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
@@ -90,14 +90,14 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Returns whether `nbdfuse` exits within the timeout.
-  private boolean isOver(long millis) throws StorageFailure {
+  private boolean isOver(long millis) throws StorageSystemException {
     try {
       shown.get(millis, TimeUnit.MILLISECONDS);
       return true;
     } catch (TimeoutException goesOn) {
       return false;
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageFailure failure) {
+      if (e.getCause() instanceof StorageSystemException failure) {
         throw failure;
       }
       throw new IllegalStateException("cannot run nbdfuse", e);
@@ -110,7 +110,7 @@ final class AttachedVolume implements AutoCloseable {
   /// Detaches the volume. `nbdfuse` exits when the kernel releases its file, and is terminated if
   /// that takes too long.
   @Override
-  public void close() throws StorageFailure {
+  public void close() throws StorageSystemException {
     boolean interrupted = Thread.interrupted();
     try {
       removeLeftover(host, directory);
@@ -125,7 +125,7 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Removes an attachment, including a partial one left by a killed process.
-  static void removeLeftover(HostCommands host, Path directory) throws StorageFailure {
+  static void removeLeftover(HostCommands host, Path directory) throws StorageSystemException {
     for (var device : devicesOf(host, directory)) {
       host.run(HostCommand.of("losetup", "--detach", device));
     }
@@ -135,7 +135,7 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
   /// `nbdfuse` has exited.
-  private static List<String> devicesOf(HostCommands host, Path directory) throws StorageFailure {
+  private static List<String> devicesOf(HostCommands host, Path directory) throws StorageSystemException {
     var end = "/" + directory.getFileName();
     return host.run(HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()

@@ -23,7 +23,7 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.ServingInspector;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,7 @@ public final class ConfiguredHosts {
     return (settings, state) -> {
       try {
         return setup(settings, state, false);
-      } catch (StorageFailure e) {
+      } catch (StorageSystemException e) {
         throw new IllegalArgumentException(String.valueOf(e.getMessage()), e);
       }
     };
@@ -228,8 +228,8 @@ public final class ConfiguredHosts {
   ///
   /// @param state the directory for plans and locks
   /// @param sudo whether to use `sudo` regardless of the settings
-  /// @throws StorageFailure if the SSH destination or the driver options are invalid
-  public HostSetup setup(HostSettings settings, Path state, boolean sudo) throws StorageFailure {
+  /// @throws StorageSystemException if the SSH destination or the driver options are invalid
+  public HostSetup setup(HostSettings settings, Path state, boolean sudo) throws StorageSystemException {
     var directory = state.toAbsolutePath();
     return switch (settings.location()) {
       case LocalLvm(var deadline, var always) ->
@@ -255,7 +255,7 @@ public final class ConfiguredHosts {
 
   private HostSetup provided(
       HostSettings settings, HostSettings.Provided provided, CommandRunner commands, Path state)
-      throws StorageFailure {
+      throws StorageSystemException {
     var heard = new InstrumentedCommands(commands, environment.time());
     var inspector =
         new AnyHostInspector(

@@ -5,7 +5,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.commands.helper.RootHelperClient;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,8 +20,8 @@ public interface Connections {
 
   /// Connects to an SSH destination.
   ///
-  /// @throws StorageFailure.NotFound if the destination is invalid
-  CommandRunner ssh(String destination, boolean sudo) throws StorageFailure;
+  /// @throws StorageSystemException.NotFound if the destination is invalid
+  CommandRunner ssh(String destination, boolean sudo) throws StorageSystemException;
 
   /// Whether LVM is installed on this host.
   default boolean hasLocalLvm() {
@@ -60,12 +60,12 @@ public interface Connections {
       }
 
       @Override
-      public CommandRunner ssh(String destination, boolean sudo) throws StorageFailure {
+      public CommandRunner ssh(String destination, boolean sudo) throws StorageSystemException {
         try {
           var commands = SshCommandRunner.forDestination(destination, runtimeDirectory);
           return sudo ? commands.withSudo() : commands;
         } catch (IllegalArgumentException e) {
-          throw new StorageFailure.NotFound(String.valueOf(e.getMessage()));
+          throw new StorageSystemException.NotFound(String.valueOf(e.getMessage()));
         }
       }
     };

@@ -5,7 +5,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.Requester;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// The result of polling a host once from a command.
 ///
 /// @param failure the error; null if the host responded
-public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
+public record HostPoll(PollResult result, @Nullable StorageSystemException failure) {
   /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
   private static final int AT_ONCE = 16;
 
@@ -39,7 +39,7 @@ public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
       var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
       return new HostPoll(
           new PollResult.Seen(host, time.instant(), inventory, List.of(), cost), null);
-    } catch (StorageFailure failure) {
+    } catch (StorageSystemException failure) {
       var reason = String.valueOf(failure.getMessage());
       return new HostPoll(new PollResult.Missed(host, time.instant(), reason, null), failure);
     }
@@ -47,9 +47,9 @@ public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
 
   /// Returns the result, or warns if the poll failed.
   ///
-  /// @throws StorageFailure instead of the warning if this is the only host
+  /// @throws StorageSystemException instead of the warning if this is the only host
   public Optional<PollResult.Seen> seenOrWarn(String name, boolean isOnly, Requester requester)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (failure == null) {
       return Optional.of((PollResult.Seen) result);
     }

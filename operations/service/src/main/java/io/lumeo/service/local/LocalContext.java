@@ -20,10 +20,10 @@ import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ public record LocalContext(
   }
 
   @Override
-  public OpenSystem open(String system) throws StorageFailure, IOException {
+  public OpenSystem open(String system) throws StorageSystemException, IOException {
     var located = locator().locate(system);
     var opened = located.open();
     return new OpenSystem(opened.setup(), opened.configuration(), located::names);
@@ -76,16 +76,16 @@ public record LocalContext(
 
   @Override
   public HostSetup open(Configuration configuration, HostSettings host)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return open(configuration, List.of(host)).getFirst();
   }
 
   /// Opens hosts of a configuration, bound to its installation.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public List<HostSetup> open(Configuration configuration, List<HostSettings> hosts)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var systems = new ConfiguredHosts(environment);
     var own = systems.installation(configuration);
     var setups = new ArrayList<HostSetup>();
@@ -111,33 +111,33 @@ public record LocalContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException {
+  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
     return read(locator().locate(system), query);
   }
 
   /// Runs a query while the system is kept open.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageFailure, IOException {
+  public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageSystemException, IOException {
     try (var _ = system.reader().keepOpen()) {
-      var names = system.names(system.reader().outline());
+      var names = system.names(system.reader().basicInventory());
       if (names.inventory().isStale()) {
-        warn(names.systemName() + ": " + Inventory.STALE);
+        warn(names.systemName() + ": " + Inventory.STALE_WARNING);
       }
       return query.run(system.reader(), names);
     }
   }
 
   @Override
-  public NameResolver readConfigured(String system) throws StorageFailure, IOException {
+  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
     return configurations().names(system);
   }
 
   @Override
   public <T> HostResults<T> survey(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var polls = HostPoll.all(open(configuration, hosts(configuration)), time());
     var all = new ArrayList<T>();
     try (var samples = environment.stateOf(configuration, "samples").orElse(null)) {
@@ -164,7 +164,7 @@ public record LocalContext(
 
   @Override
   public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     try (var database = environment.stateOf(configuration, component).orElse(null)) {
       return query.run(Optional.ofNullable(database));
     }
@@ -193,7 +193,7 @@ public record LocalContext(
   public void changed(String host) {}
 
   @Override
-  public String displayName(NameResolver names, Volume volume) {
+  public String displayName(VolumeNameResolver names, Volume volume) {
     return names.address(volume).toString();
   }
 
@@ -218,11 +218,11 @@ public record LocalContext(
 
   /// Finds the configuration that lists a system.
   ///
-  /// @param typed [Address#system], not empty; a colon may follow
+  /// @param typed [StorageAddress#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
-  public Covered covered(String typed) throws StorageFailure, IOException {
+  public Covered covered(String typed) throws StorageSystemException, IOException {
     var system = typed.replaceFirst("(?<=.):$", "");
-    var directory = Address.directoryOf(system);
+    var directory = StorageAddress.directoryOf(system);
     if (directory.isPresent()) {
       var read = ConfigurationFile.chosen(selector.configuration(), directory, environment).read();
       return new Covered(read, PoolConfiguration.requireHost(read, directory.get()).name());

@@ -14,12 +14,12 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HostShell;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneId;
@@ -52,9 +52,9 @@ public record LocatedSystem(
   public interface Loader {
     /// Loads the configuration.
     ///
-    /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+    /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
     /// @throws IOException if the configuration is unreadable or invalid
-    Configured load() throws StorageFailure, IOException;
+    Configured load() throws StorageSystemException, IOException;
   }
 
   /// A system with the name, plan journal and locks that its agent uses. Changes made through
@@ -70,18 +70,18 @@ public record LocatedSystem(
 
   /// Reads its configuration, but opens no state database.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Configured configured() throws StorageFailure, IOException {
+  public Configured configured() throws StorageSystemException, IOException {
     return loader.load();
   }
 
   /// The options that select this system from any working directory.
   ///
   /// @param given the options that it was located with
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<String> commandOptions(SystemSelector given) throws StorageFailure, IOException {
+  public List<String> commandOptions(SystemSelector given) throws StorageSystemException, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
         known
@@ -94,9 +94,9 @@ public record LocatedSystem(
 
   /// The configured system as [its installation][ConfiguredHosts#installation] sees it.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Configured open() throws StorageFailure, IOException {
+  public Configured open() throws StorageSystemException, IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
       return system;
@@ -108,34 +108,34 @@ public record LocatedSystem(
   /// The system's directory. For a pool specified by directory, the configuration is not read,
   /// since it may be another user's.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<Path> directory() throws StorageFailure, IOException {
+  public Optional<Path> directory() throws StorageSystemException, IOException {
     return known.isPresent()
         ? configured().setup().settings().location().mountDirectory()
-        : Address.directoryOf(name);
+        : StorageAddress.directoryOf(name);
   }
 
   /// How the commands of remedies reach it from any directory.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public CommandTarget commandTarget(SystemSelector given) throws StorageFailure, IOException {
-    var directory = known.isEmpty() ? Address.directoryOf(name) : Optional.<Path>empty();
+  public RemedyTarget commandTarget(SystemSelector given) throws StorageSystemException, IOException {
+    var directory = known.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
     if (directory.isPresent()) {
       var absolute = directory.get().toAbsolutePath().normalize();
-      return new CommandTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
+      return new RemedyTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
     }
     return given.catalog().isPresent()
-        ? new CommandTarget(given.words(), HostShell.LOCAL)
+        ? new RemedyTarget(given.words(), HostShell.LOCAL)
         : configured().setup().settings().commandTarget(commandOptions(given));
   }
 
   /// The reason why the server reports no address for a volume; empty if no server is running.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException {
+  public Optional<String> whyServerGivesNoAddress() throws StorageSystemException, IOException {
     var pool = directory().filter(PoolDirectories::holdsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
@@ -148,9 +148,9 @@ public record LocatedSystem(
                     + " clone one or create a volume");
   }
 
-  public NameResolver names(Inventory inventory) {
-    return new NameResolver(inventory, prefix, name, others)
-        .selectingByTime(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
+  public VolumeNameResolver names(Inventory inventory) {
+    return new VolumeNameResolver(inventory, prefix, name, others)
+        .withTimeSelection(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
   }
 
   /// `warning` or `critical` if a pool's usage is worse than its health, otherwise null. Lists must

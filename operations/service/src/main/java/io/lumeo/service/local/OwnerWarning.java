@@ -2,8 +2,8 @@ package io.lumeo.service.local;
 
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
@@ -26,9 +26,9 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
   }
 
   @Override
-  public Inspection inspect(
+  public InspectionReport inspect(
       String inspection, String address, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     try (var directory = TrustedDirectory.open(pool)) {
       directory
           .foreignOwner()
@@ -37,7 +37,7 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
                   .formatted(pool, owner))
           .ifPresent(warn);
     } catch (IOException e) {
-      throw new StorageFailure.Unsupported(
+      throw new StorageSystemException.Unsupported(
           "refusing to mount from %s because its owner is unknown: %s"
               .formatted(pool, e.getMessage()));
     }
@@ -45,7 +45,7 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageFailure {
+  public void removeLeftover(String inspection) throws StorageSystemException {
     inspector.removeLeftover(inspection);
   }
 }

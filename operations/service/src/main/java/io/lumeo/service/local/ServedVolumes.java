@@ -5,8 +5,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
@@ -26,9 +26,9 @@ public record ServedVolumes(HostCommands host, Path directory) implements Volume
   }
 
   @Override
-  public Inspection inspect(
+  public InspectionReport inspect(
       String inspection, String address, InspectionRequest request, ProgressMonitor progress)
-      throws StorageFailure {
+      throws StorageSystemException {
     try (var volume =
         AttachedVolume.attach(host, deviceDirectory(inspection), address, request.sectorBytes())) {
       return look(inspection).inspect(volume.device(), true, request, progress);
@@ -36,7 +36,7 @@ public record ServedVolumes(HostCommands host, Path directory) implements Volume
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageFailure {
+  public void removeLeftover(String inspection) throws StorageSystemException {
     look(inspection).removeLeftover();
     AttachedVolume.removeLeftover(host, deviceDirectory(inspection));
   }

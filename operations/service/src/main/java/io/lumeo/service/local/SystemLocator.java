@@ -10,8 +10,8 @@ import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.LocatedSystem.Configured;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,15 +35,15 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
 
   /// The system of an address.
   ///
-  /// @param system [Address#system]; empty for the default system
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @param system [StorageAddress#system]; empty for the default system
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public LocatedSystem locate(String system) throws StorageFailure, IOException {
+  public LocatedSystem locate(String system) throws StorageSystemException, IOException {
     if (system.isEmpty()) {
       return defaultSystem();
     }
-    if (BucketUrl.isMeant(system)) {
-      throw new StorageFailure.Unsupported(
+    if (BucketUrl.hasScheme(system)) {
+      throw new StorageSystemException.Unsupported(
           "a bucket contains only backups",
           RemedyAction.LIST_BACKUPS
               .of(BucketUrl.parse(system))
@@ -51,7 +51,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
                   "list them with '{command}', or restore one to a pool with '%s'"
                       .formatted(RemedyAction.COPY_SNAPSHOT.of().command())));
     }
-    var directory = Address.directoryOf(system);
+    var directory = StorageAddress.directoryOf(system);
     return directory.isPresent() ? inDirectory(system, directory.get()) : host(system, system);
   }
 
@@ -60,9 +60,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   /// returns only that one.
   ///
   /// @param warnings receives one line per skipped configuration or system
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
+  public List<LocatedSystem> all(Consumer<String> warnings) throws StorageSystemException, IOException {
     if (options.choosesSystem()) {
       return List.of(defaultSystem());
     }
@@ -102,7 +102,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
           boolean isDefault =
               directory.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
           found.put(identity, located(isDefault ? "" : name, host));
-        } catch (StorageFailure failure) {
+        } catch (StorageSystemException failure) {
           warnings.accept("skipping %s: %s".formatted(name, failure.getMessage()));
         }
       }
@@ -113,9 +113,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   /// The local subset of [#all]: this directory's pool; otherwise this host's LVM, systems of the
   /// kinds discovered here, and the only system of a configuration.
   ///
-  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageFailure, IOException {
+  public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageSystemException, IOException {
     var usual = defaultSystem();
     if (options.choosesSystem() || defaultDirectory().isPresent()) {
       return List.of(usual);
@@ -144,12 +144,12 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     }
     try {
       return all(_ -> {}).stream().map(LocatedSystem::prefix).filter(it -> !it.isEmpty()).toList();
-    } catch (StorageFailure | IOException _) {
+    } catch (StorageSystemException | IOException _) {
       return List.of(); // only a hint is lost; the original error is still reported
     }
   }
 
-  private LocatedSystem defaultSystem() throws StorageFailure, IOException {
+  private LocatedSystem defaultSystem() throws StorageSystemException, IOException {
     var catalog = options.catalog();
     if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
@@ -195,7 +195,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
 
   private record Host(HostSettings settings, Optional<Configuration> configuration) {}
 
-  private LocatedSystem host(String prefix, String name) throws StorageFailure, IOException {
+  private LocatedSystem host(String prefix, String name) throws StorageSystemException, IOException {
     var usual = usualConfiguration();
     if (name.equals(LOCAL)) {
       return located(prefix, local(usual));
@@ -229,7 +229,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     return configuration.map(Configuration::hosts).orElse(List.of());
   }
 
-  private LocatedSystem located(String prefix, Host host) throws StorageFailure {
+  private LocatedSystem located(String prefix, Host host) throws StorageSystemException {
     var systems = new ConfiguredHosts(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
@@ -265,7 +265,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   // --- pools
 
   private LocatedSystem inDirectory(String prefix, Path directory)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (PoolDirectories.holdsCluster(directory)) {
       var configuration = PoolConfiguration.readOfCluster(directory);
       return located(
@@ -275,11 +275,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   private LocatedSystem inDirectory(String prefix, Path directory, ConfiguredHosts systems)
-      throws StorageFailure {
+      throws StorageSystemException {
     var state = directory.resolve(PoolConfiguration.STATE);
     var reader =
         systems.setup(ConfiguredHosts.inDirectory(LOCAL, directory), state, false).system();
-    var name = prefix.isEmpty() ? Address.systemOf(directory) : prefix;
+    var name = prefix.isEmpty() ? StorageAddress.systemOf(directory) : prefix;
     return new LocatedSystem(
         environment,
         prefix,
@@ -292,7 +292,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   private Configured configured(Path directory, ConfiguredHosts systems)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     boolean isForeign = isServedByAnotherUser(directory);
     var configuration =
         isForeign
@@ -330,7 +330,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   /// Plans and locks are stored next to the catalog, unless the files belong to a pool directory.
-  private LocatedSystem inFiles(Path catalog) throws StorageFailure, IOException {
+  private LocatedSystem inFiles(Path catalog) throws StorageSystemException, IOException {
     var access = options.filesAccess();
     var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
     var home = options.directoryOfFiles();

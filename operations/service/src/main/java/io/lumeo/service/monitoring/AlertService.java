@@ -8,7 +8,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,9 +93,9 @@ public record AlertService(LocalContext context) {
 
   /// The alerts of one system, or of all, that fire and are not silenced.
   ///
-  /// @throws StorageFailure if the system is invalid
+  /// @throws StorageSystemException if the system is invalid
   /// @throws IOException if no agent has run or the state cannot be read
-  public List<Line> firing(@Nullable String system) throws StorageFailure, IOException {
+  public List<Line> firing(@Nullable String system) throws StorageSystemException, IOException {
     var only = system == null ? null : context.covered(system);
     var configuration = only == null ? context.configuration() : only.configuration();
     var state = context.environment().stateOf(configuration, "alerts");

@@ -12,7 +12,7 @@ import io.lumeo.reports.doctor.Examination;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ public record DoctorService(LocalContext context) {
       Examination examination,
       List<String> examined,
       List<String> skipped,
-      @Nullable StorageFailure failure) {
+      @Nullable StorageSystemException failure) {
     /// Whether any problem is a warning or worse.
     public boolean hasProblems() {
       return examination.count(Severity.CRITICAL) + examination.count(Severity.WARNING) > 0;
@@ -41,9 +41,9 @@ public record DoctorService(LocalContext context) {
 
   /// Examines the system that is named, else those of this directory or host.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Report examine(String name) throws StorageFailure, IOException {
+  public Report examine(String name) throws StorageSystemException, IOException {
 
     if (!name.isEmpty() || context.selector().choosesSystem()) {
       return new Report(examine(context.locator().locate(name)), List.of(), List.of(), null);
@@ -53,12 +53,12 @@ public record DoctorService(LocalContext context) {
     var all = locator.all(warnings::add);
     var examinations = new ArrayList<Examination>();
     var examined = new ArrayList<String>();
-    StorageFailure first = null;
+    StorageSystemException first = null;
     for (var located : locator.here(all)) {
       try {
         examinations.add(examine(located));
         examined.add(located.name());
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         if (first == null) {
           first = failure;
         } else {
@@ -85,7 +85,7 @@ public record DoctorService(LocalContext context) {
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private Examination examine(LocatedSystem target) throws StorageFailure, IOException {
+  private Examination examine(LocatedSystem target) throws StorageSystemException, IOException {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();

@@ -17,9 +17,9 @@ import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.LocatedSystem.Configured;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +50,7 @@ public final class ForecastService implements AutoCloseable {
   private static final double HALF_FULL = 0.5;
 
   private final LocalContext context;
-  private final @Nullable Address address;
+  private final @Nullable StorageAddress address;
   private final List<SystemForecast> polled = new ArrayList<>();
 
   /// The state databases that are open, by their directories.
@@ -60,16 +60,16 @@ public final class ForecastService implements AutoCloseable {
   private @Nullable String object;
 
   /// @param address a system, pool or volume; null for all systems
-  public ForecastService(LocalContext context, @Nullable Address address) {
+  public ForecastService(LocalContext context, @Nullable StorageAddress address) {
     this.context = context;
     this.address = address;
   }
 
   /// Polls the systems, and returns their inventories. Call it once, before the other methods.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostResults<Inventory> poll() throws StorageFailure, IOException {
+  public HostResults<Inventory> poll() throws StorageSystemException, IOException {
     var locator = context.locator();
     var systems =
         address == null ? locator.all(context::warn) : List.of(locator.locate(address.system()));
@@ -128,7 +128,7 @@ public final class ForecastService implements AutoCloseable {
     var lines = new ArrayList<PurchaseLine>();
     var all = new ArrayList<Purchase>();
     for (var host : hosts) {
-      for (var group : host.inventory().outermostPools()) {
+      for (var group : host.inventory().rootPools()) {
         var name = host.name(group.uuid());
         if (isMeant(group.uuid())) {
           var purchase = host.outlook().purchase(host.inventory(), group, day);
@@ -210,7 +210,7 @@ public final class ForecastService implements AutoCloseable {
   /// @return the polls that count, without failures of unconfigured systems: this host may have no
   ///   LVM
   private List<HostPoll> forecast(List<LocatedSystem> systems, List<SystemForecast> hosts)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var configured = new ArrayList<Configured>();
     for (var system : systems) {
       configured.add(system.open());
@@ -237,7 +237,7 @@ public final class ForecastService implements AutoCloseable {
 
   private SystemForecast forecast(
       LocatedSystem system, PollResult.Seen look, Optional<Configuration> configuration)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var database = Optional.<Database>empty();
     if (configuration.isPresent()) {
       var state = configuration.get().state();
@@ -255,12 +255,12 @@ public final class ForecastService implements AutoCloseable {
         context.now());
   }
 
-  private static String uuid(NameResolver names, Address address)
-      throws StorageFailure, IOException {
+  private static String uuid(VolumeNameResolver names, StorageAddress address)
+      throws StorageSystemException, IOException {
     if (names.isPool(address.path())) {
       var pool = names.pool(address.path());
       var filled = pool.traits().dataPool();
-      return pool.repeatsAnother() && filled != null ? filled : pool.uuid();
+      return pool.sharesAllSpace() && filled != null ? filled : pool.uuid();
     }
     if (names.isVolumeOrSnapshot(address.path())) {
       return names.volumeOrSnapshot(address.path()).uuid();
@@ -313,7 +313,7 @@ public final class ForecastService implements AutoCloseable {
     return object == null || object.equals(uuid);
   }
 
-  private static StorageException.NotFound unknown(@Nullable Address address) {
+  private static StorageException.NotFound unknown(@Nullable StorageAddress address) {
     return new StorageException.NotFound(
         "no forecast exists for %s".formatted(HumanFormat.sanitize(String.valueOf(address))),
         RemedyAction.FORECAST.of().withInstruction("list all forecasts with '{command}'"));

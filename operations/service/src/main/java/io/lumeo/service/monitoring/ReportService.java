@@ -13,7 +13,7 @@ import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
 import io.lumeo.service.local.HostPoll;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -28,10 +28,10 @@ public record ReportService(LocalContext context) {
   ///
   /// @param name a configured report, `SYSTEM:` for one system, or null for everything
   /// @param html whether to use HTML whatever the configuration says
-  /// @throws StorageFailure if a system cannot be opened
+  /// @throws StorageSystemException if a system cannot be opened
   /// @throws IOException if the report is not configured or no samples exist
   public String create(@Nullable String name, Duration period, boolean html)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {
       var covered = context.covered(name);
       return report(covered.configuration(), allOf(new Glob(covered.host())), period, html);
@@ -41,7 +41,7 @@ public record ReportService(LocalContext context) {
   }
 
   private String report(Configuration read, ReportSettings settings, Duration period, boolean html)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var environment = context.environment();
     var state = environment.stateOf(read, "samples");
     if (state.isEmpty()) {

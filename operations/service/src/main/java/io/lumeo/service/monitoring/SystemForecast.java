@@ -7,8 +7,8 @@ import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +18,9 @@ import java.util.Optional;
 ///
 /// @param history empty if no agent has measured anything
 record SystemForecast(
-    NameResolver names,
+    VolumeNameResolver names,
     HostForecast outlook,
-    Advisor advisor,
+    RemedyAdvisor advisor,
     Optional<OnDemandMonitoring> history) {
 
   /// Creates a forecast from one poll.
@@ -28,7 +28,7 @@ record SystemForecast(
   /// @param samples the state database, if it has samples
   /// @param options the options that select the system in suggested commands
   static SystemForecast of(
-      NameResolver names,
+      VolumeNameResolver names,
       PollResult.Seen look,
       Optional<Configuration> configuration,
       Optional<Database> samples,
@@ -43,7 +43,7 @@ record SystemForecast(
         history
             .flatMap(measured -> measured.forecast(look.host().name(), now))
             .orElseGet(() -> HostForecast.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
-    var advisor = look.host().advisor(inventory, options).withSpaces(outlook.spaces());
+    var advisor = look.host().advisor(inventory, options).withSnapshotSpace(outlook.spaces());
     return new SystemForecast(names, outlook, advisor, history);
   }
 

@@ -9,7 +9,7 @@ import io.lumeo.service.local.LocalContext;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.SqliteFile;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
 import io.lumeo.tuning.Study;
@@ -25,33 +25,33 @@ import java.util.Optional;
 public record TuningService(LocalContext context, Place place, Effort effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
-  /// @throws StorageFailure if the benchmark fails
+  /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study chunkSize(List<Long> candidates) throws StorageFailure, IOException {
+  public Study chunkSize(List<Long> candidates) throws StorageSystemException, IOException {
     return study(tuner -> tuner.chunkSize(place, candidates, effort));
   }
 
   /// Measures the overhead of snapshots.
   ///
-  /// @throws StorageFailure if the benchmark fails
+  /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study snapshotCost() throws StorageFailure, IOException {
+  public Study snapshotCost() throws StorageSystemException, IOException {
     return study(tuner -> tuner.snapshotCost(place, effort));
   }
 
   /// Compares volume layouts.
   ///
-  /// @throws StorageFailure if the benchmark fails
+  /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study layout() throws StorageFailure, IOException {
+  public Study layout() throws StorageSystemException, IOException {
     return study(tuner -> tuner.layout(place, effort));
   }
 
   private interface Work {
-    Study with(Tuner tuner) throws StorageFailure;
+    Study with(Tuner tuner) throws StorageSystemException;
   }
 
-  private Study study(Work work) throws StorageFailure, IOException {
+  private Study study(Work work) throws StorageSystemException, IOException {
     context.requireNoDryRun("tuning");
     var located = context.locator().locate(context.selector().choosesSystem() ? "" : "local");
     var system = located.configured();

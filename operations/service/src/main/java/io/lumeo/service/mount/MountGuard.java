@@ -1,9 +1,9 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
   }
 
   @Override
-  public Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+  public Verdict judge(StorageSystem system, Change change) throws StorageSystemException {
     List<String> uuids =
         switch (change) {
           case Change.Trash c -> List.of(c.volume());
@@ -40,7 +40,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
           default -> List.of();
         };
     if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
-      var names = new NameResolver(system.outline());
+      var names = new VolumeNameResolver(system.basicInventory());
       for (var volume : names.inventory().volumes()) {
         if (uuids.contains(volume.uuid())) {
           requireUnmounted(volume.storedName());
@@ -52,7 +52,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
       }
     }
     if (change instanceof Change.SendPoolMessage message && MountRecords.mayExist(directory)) {
-      for (var volume : system.outline().volumes()) {
+      for (var volume : system.basicInventory().volumes()) {
         // A message names the device by its number, which only the details have.
         if (mountPoint(volume.storedName()).isPresent()
             && system.details(volume.uuid()).get("id") instanceof Number id
@@ -64,21 +64,21 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
     return next.judge(system, change);
   }
 
-  private void requireUnmounted(String name) throws StorageFailure {
+  private void requireUnmounted(String name) throws StorageSystemException {
     var mountPoint = mountPoint(name);
     if (mountPoint.isPresent()) {
-      throw new StorageFailure.Busy(
+      throw new StorageSystemException.Busy(
           "'%s' is mounted at %s".formatted(name, mountPoint.get()),
           Mounts.unmountRemedy(name, directory)
               .withInstruction("unmount it first with '{command}'"));
     }
   }
 
-  private Optional<String> mountPoint(String name) throws StorageFailure {
+  private Optional<String> mountPoint(String name) throws StorageSystemException {
     try {
       return new Mounts(directory, new Tools()).mountPoint(name);
     } catch (IOException e) {
-      throw new StorageFailure.Denied(
+      throw new StorageSystemException.Denied(
           "cannot determine whether '%s' is mounted: %s".formatted(name, e.getMessage()));
     }
   }

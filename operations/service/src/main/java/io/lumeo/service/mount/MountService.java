@@ -4,10 +4,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.PoolDirectories;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -37,9 +37,9 @@ public record MountService(LocalContext context) {
 
   /// Mounts a volume. One of another user's pool needs confirmation.
   ///
-  /// @throws StorageFailure if the volume does not exist
+  /// @throws StorageSystemException if the volume does not exist
   /// @throws IOException if the caller is not root or declines, or a mount step fails
-  public Mounted mount(Address address, Options options) throws StorageFailure, IOException {
+  public Mounted mount(StorageAddress address, Options options) throws StorageSystemException, IOException {
     var directory = directory(address);
     var request = request(directory, address, options);
     var mounts = new Mounts(directory, new Tools());
@@ -56,21 +56,21 @@ public record MountService(LocalContext context) {
 
   /// Unmounts a volume and detaches its device, also if its server has died.
   ///
-  /// @throws StorageFailure if the address cannot be resolved
+  /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not mounted
-  public Mount unmount(Address address) throws StorageFailure, IOException {
+  public Mount unmount(StorageAddress address) throws StorageSystemException, IOException {
     var directory = directory(address);
     var name = ownName(directory, address);
     var mounts = new Mounts(directory, new Tools());
     return context.dryRun() ? mounts.find(name) : mounts.umount(name);
   }
 
-  private Path directory(Address address) throws StorageFailure, IOException {
+  private Path directory(StorageAddress address) throws StorageSystemException, IOException {
     if (context.selector().paths().areGiven()) {
       throw noDirectory();
     }
     var system = address.system();
-    var named = system.isEmpty() ? context.selector().directory() : Address.directoryOf(system);
+    var named = system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
     if (named.isPresent()) {
       return named.get();
     }
@@ -79,8 +79,8 @@ public record MountService(LocalContext context) {
         : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
   }
 
-  private Mounts.Request request(Path directory, Address address, Options options)
-      throws StorageFailure, IOException {
+  private Mounts.Request request(Path directory, StorageAddress address, Options options)
+      throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
     String name;
     String exportName;
@@ -91,7 +91,7 @@ public record MountService(LocalContext context) {
       exportName = volume.map(MountService::exportName).orElse(name);
       export = gateway.get().inspect(exportName);
     } else {
-      var volume = IncompleteCopies.check(find(directory, address));
+      var volume = IncompleteCopyValidator.check(find(directory, address));
       var data = volume.data();
       name = volume.storedName();
       exportName = exportName(volume);
@@ -111,14 +111,14 @@ public record MountService(LocalContext context) {
         options.dev());
   }
 
-  private Volume find(Path directory, Address address) throws StorageFailure, IOException {
+  private Volume find(Path directory, StorageAddress address) throws StorageSystemException, IOException {
     return context.read(
-        Address.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
+        StorageAddress.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
   }
 
   /// The key of the mount record. A plain name is not resolved: a gateway directory has no
   /// credentials, and unmounting must work after the server has died.
-  private String ownName(Path dir, Address address) throws StorageFailure, IOException {
+  private String ownName(Path dir, StorageAddress address) throws StorageSystemException, IOException {
     return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
   }
 
@@ -145,7 +145,7 @@ public record MountService(LocalContext context) {
 
   /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
   /// these as export names.
-  private Optional<Volume> lookUp(Path dir, Address address) throws StorageFailure, IOException {
+  private Optional<Volume> lookUp(Path dir, StorageAddress address) throws StorageSystemException, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {
       return Optional.empty();

@@ -8,7 +8,7 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.FileSystemInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -248,7 +248,7 @@ final class Mounts {
     var wanted = request.fileSystem();
     if (!probe.output().isEmpty()) {
       var found = probe.output().lines().findFirst().orElse("");
-      if (found.equals(FileSystem.ENCRYPTED)) {
+      if (found.equals(FileSystemInfo.ENCRYPTED)) {
         throw new StorageException.InvalidArgument(
             "'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and mount that"
                 .formatted(request.name()));

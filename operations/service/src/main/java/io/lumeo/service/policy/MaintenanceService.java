@@ -16,9 +16,9 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocalOperations;
 import io.lumeo.service.local.LocatedSystem.Configured;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -67,12 +67,12 @@ public record MaintenanceService(LocalContext context) {
   /// Moves the snapshots that policies no longer keep to the trash, after confirmation.
   ///
   /// @param address its path is one policy, which may have been removed, or empty for all
-  /// @throws StorageFailure if the selected system fails
+  /// @throws StorageSystemException if the selected system fails
   /// @throws IOException if the policy does not exist, the caller declines, or the state is
   ///     inaccessible
   /// @throws InterruptedException if the thread is interrupted
-  public List<OperationResult> prune(Address address)
-      throws StorageFailure, IOException, InterruptedException {
+  public List<OperationResult> prune(StorageAddress address)
+      throws StorageSystemException, IOException, InterruptedException {
     var policy = address.path().isEmpty() ? null : address.path();
     var located = located(address);
     var covering =
@@ -122,7 +122,7 @@ public record MaintenanceService(LocalContext context) {
 
   private List<OperationResult> trim(
       LocalOperations place, HostSetup host, List<TrimSettings> trims)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var run = place.on(host, ForecastSource.none(), context.requester().stop()::isAsked);
     var lines = new ArrayList<OperationResult>();
     for (var settings : trims) {
@@ -143,7 +143,7 @@ public record MaintenanceService(LocalContext context) {
   }
 
   /// The selected system; empty for all configured hosts.
-  private Optional<Configured> located(Address address) throws StorageFailure, IOException {
+  private Optional<Configured> located(StorageAddress address) throws StorageSystemException, IOException {
     if (address.system().isEmpty()
         && context.selector().host().isEmpty()
         && (context.selector().configuration() != null || Files.exists(context.file().path()))) {
@@ -159,11 +159,11 @@ public record MaintenanceService(LocalContext context) {
       Configuration configuration,
       @Nullable String policy,
       AtomicBoolean found)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var known = configuration.policyIds();
     var retention = new RetentionRun(place.on(host));
     if (policy != null && !known.contains(policy)) {
-      var inventory = host.system().outline();
+      var inventory = host.system().basicInventory();
       var left = RetentionRun.leftBehind(inventory, known).getOrDefault(policy, List.of());
       found.compareAndSet(false, !left.isEmpty());
       return OperationResult.of(host.name(), retention.runLeftBehind(inventory, left));

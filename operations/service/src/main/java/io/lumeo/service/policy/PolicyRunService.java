@@ -14,7 +14,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,10 +36,10 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Runs the hooks and snapshots of a policy, and then its retention.
   ///
-  /// @throws StorageFailure if the policy does not exist
+  /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
   /// @throws InterruptedException if the thread is interrupted
-  public Run run(String id) throws StorageFailure, IOException, InterruptedException {
+  public Run run(String id) throws StorageSystemException, IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
     var selected = new AtomicInteger();
@@ -48,7 +48,7 @@ public record PolicyRunService(ServiceContext context) {
           forEach(
               configuration,
               host -> {
-                var inventory = host.system().outline();
+                var inventory = host.system().basicInventory();
                 var ended = RunNow.run(workspace.on(host, inventory), policy, inventory);
                 selected.addAndGet(ended.selected());
                 return Stream.concat(
@@ -62,10 +62,10 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Whether each snapshot is kept and why, by one policy or by all.
   ///
-  /// @throws StorageFailure if the only host is unreachable
+  /// @throws StorageSystemException if the only host is unreachable
   /// @throws IOException if the policy does not exist or the configuration cannot be read
   public HostResults<RetentionExplanation.Line> retention(@Nullable String id)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var configuration = context.configuration();
     var policies =
         configuration.policiesAndCopies().stream()
@@ -93,9 +93,9 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Explains the current decision of each growth rule.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostResults<Growth> growth() throws StorageFailure, IOException {
+  public HostResults<Growth> growth() throws StorageSystemException, IOException {
     var configuration = context.configuration();
     return context.survey(
         configuration,
@@ -110,7 +110,7 @@ public record PolicyRunService(ServiceContext context) {
   @FunctionalInterface
   interface PerHost {
     List<OperationResult> with(HostSetup host)
-        throws StorageFailure, IOException, InterruptedException;
+        throws StorageSystemException, IOException, InterruptedException;
   }
 
   List<OperationResult> forEach(Configuration configuration, PerHost work)
@@ -119,7 +119,7 @@ public record PolicyRunService(ServiceContext context) {
     for (var host : context.hosts(configuration)) {
       try {
         results.addAll(work.with(context.open(configuration, host)));
-      } catch (StorageFailure failure) {
+      } catch (StorageSystemException failure) {
         results.add(OperationResult.of(host.name(), "", new ActionResult.Failed(failure)));
       }
       context.changed(host.name());

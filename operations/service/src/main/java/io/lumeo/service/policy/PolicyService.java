@@ -19,9 +19,9 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,16 +93,16 @@ public record PolicyService(ServiceContext context) {
   public interface Edit {
     /// Applies the edit.
     ///
-    /// @throws StorageFailure if the policy cannot be edited
+    /// @throws StorageSystemException if the policy cannot be edited
     /// @throws IOException if the caller declines or lacks permission
-    Draft of(PolicyEditor editor) throws StorageFailure, IOException;
+    Draft of(PolicyEditor editor) throws StorageSystemException, IOException;
   }
 
   /// Lists the policies.
   ///
-  /// @throws StorageFailure if the state query fails
+  /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public List<Summary> list() throws StorageFailure, IOException {
+  public List<Summary> list() throws StorageSystemException, IOException {
     var configuration = context.configuration();
     return context.withState(
         configuration,
@@ -115,17 +115,17 @@ public record PolicyService(ServiceContext context) {
 
   /// Describes a policy.
   ///
-  /// @throws StorageFailure if it does not exist
+  /// @throws StorageSystemException if it does not exist
   /// @throws IOException if the configuration or the state database cannot be read
-  public Details details(String id) throws StorageFailure, IOException {
+  public Details details(String id) throws StorageSystemException, IOException {
     return details(find(context.configuration(), id), status(id));
   }
 
   /// The last run and the state of the copies.
   ///
-  /// @throws StorageFailure if the policy does not exist
+  /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
-  public PolicyStatus status(String id) throws StorageFailure, IOException {
+  public PolicyStatus status(String id) throws StorageSystemException, IOException {
     var configuration = context.configuration();
     var policy = configuration.policy(id);
     return context.withState(configuration, "runs", state -> status(state, configuration, policy));
@@ -133,9 +133,9 @@ public record PolicyService(ServiceContext context) {
 
   /// The next `count` runs of one policy, or of each enabled one, the soonest first.
   ///
-  /// @throws StorageFailure if the policy does not exist
+  /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<NextRun> nextRuns(@Nullable String id, int count) throws StorageFailure, IOException {
+  public List<NextRun> nextRuns(@Nullable String id, int count) throws StorageSystemException, IOException {
     var configuration = context.configuration();
     var all =
         id == null
@@ -155,11 +155,11 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param id null to derive it from the first volume
   /// @param volumes addresses or patterns, all in one configuration
-  /// @throws StorageFailure if a volume does not exist or the ID is in use
+  /// @throws StorageSystemException if a volume does not exist or the ID is in use
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited add(
-      @Nullable String id, List<Address> volumes, PolicyChange settings, String reason)
-      throws StorageFailure, IOException {
+      @Nullable String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
+      throws StorageSystemException, IOException {
     var selection = select(volumes, settings);
     return edit(
         selection.store(),
@@ -176,15 +176,15 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param volumes empty to keep its volumes
   /// @param isAdministrator whether the caller may change the volumes of one with hooks or copies
-  /// @throws StorageFailure if the policy or a volume does not exist
+  /// @throws StorageSystemException if the policy or a volume does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited change(
       String id,
-      List<Address> volumes,
+      List<StorageAddress> volumes,
       PolicyChange settings,
       boolean isAdministrator,
       String reason)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var selection = select(volumes, settings);
     return edit(
         selection.store(),
@@ -199,9 +199,9 @@ public record PolicyService(ServiceContext context) {
 
   /// Pauses or resumes a policy. Idempotent.
   ///
-  /// @throws StorageFailure if the policy does not exist
+  /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public Edited pause(String id, boolean paused, String reason) throws StorageFailure, IOException {
+  public Edited pause(String id, boolean paused, String reason) throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -214,9 +214,9 @@ public record PolicyService(ServiceContext context) {
 
   /// Removes a policy, after confirmation. Its snapshots stay.
   ///
-  /// @throws StorageFailure if the policy does not exist
+  /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the caller declines or the configuration cannot be updated
-  public Edited remove(String id, String reason) throws StorageFailure, IOException {
+  public Edited remove(String id, String reason) throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -236,10 +236,10 @@ public record PolicyService(ServiceContext context) {
 
   /// Validates an edit and, unless this is a dry run, activates it.
   ///
-  /// @throws StorageFailure if the edit is rejected
+  /// @throws StorageSystemException if the edit is rejected
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited edit(ConfigurationStore store, String reason, Edit edit)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     synchronized (store.monitor()) {
       var editor = store.editor();
       var draft = edit.of(editor);
@@ -260,11 +260,11 @@ public record PolicyService(ServiceContext context) {
   private record Selection(
       ConfigurationStore store, PolicyChange change, List<Inventory> systems) {}
 
-  private Selection select(List<Address> volumes, PolicyChange settings)
-      throws StorageFailure, IOException {
+  private Selection select(List<StorageAddress> volumes, PolicyChange settings)
+      throws StorageSystemException, IOException {
     var store = context.configurationStore(volumes.isEmpty() ? "" : volumes.getFirst().system());
     var selectors = new ArrayList<Selector>();
-    var systems = new HashMap<String, NameResolver>();
+    var systems = new HashMap<String, VolumeNameResolver>();
     for (var address : volumes) {
       var names = systems.get(address.system());
       if (names == null) {
@@ -292,7 +292,7 @@ public record PolicyService(ServiceContext context) {
             settings.retention(),
             settings.paused());
     return new Selection(
-        store, change, systems.values().stream().map(NameResolver::inventory).toList());
+        store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
   }
 
   /// With other volumes, a policy would run its hooks on other hosts and replicate other data.
@@ -358,7 +358,7 @@ public record PolicyService(ServiceContext context) {
     return selectors.stream().map(Selector::toString).toList();
   }
 
-  private static ResolvedPolicy find(Configuration configuration, String id) throws StorageFailure {
+  private static ResolvedPolicy find(Configuration configuration, String id) throws StorageSystemException {
     return ResolvedPolicy.of(configuration.policy(id));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public record PoolChange(
     @Nullable Long autoExtendMaximumBytes,
     @Nullable Long commitPeriodSeconds) {
   /// The change of the pool with this uuid.
-  Change of(String pool) throws StorageFailure {
+  Change of(String pool) throws StorageSystemException {
     var changes = new ArrayList<Change>();
     if (dataSizeBytes != null) {
       changes.add(new Change.ExtendPoolData(pool, dataSizeBytes));
@@ -38,10 +38,10 @@ public record PoolChange(
       changes.add(new Change.AddDevices(pool, devices));
     }
     var options = options(pool);
-    var simplest = options.simplest();
+    var simplest = options.toPortableChanges();
     changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
     if (changes.size() != 1) {
-      throw new StorageFailure.InvalidArgument(
+      throw new StorageSystemException.InvalidArgument(
           "specify exactly one of dataSizeBytes, metadataSizeBytes, devices or settings");
     }
     return changes.getFirst();

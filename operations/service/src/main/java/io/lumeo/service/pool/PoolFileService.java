@@ -13,7 +13,7 @@ import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.PoolRef;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.MetadataCheckReport;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.MetadataRecovery;
@@ -75,9 +75,9 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
 
   /// The dm-thin status line, from the pool's server if one runs.
   ///
-  /// @throws StorageFailure if the server is unreachable or returns an error
+  /// @throws StorageSystemException if the server is unreachable or returns an error
   /// @throws IOException if the pool cannot be opened
-  public StatusView status() throws StorageFailure, IOException {
+  public StatusView status() throws StorageSystemException, IOException {
     pool.refuseCluster();
     var server =
         pool.isDirectory() ? ServerClient.find(pool.directory()) : Optional.<ServerClient>empty();

@@ -9,9 +9,9 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
 public record PoolService(ServiceContext context) {
   /// Changes one property of a pool or volume group, in a single plan.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport update(Address pool, PoolChange wanted) throws StorageFailure, IOException {
+  public ChangeReport update(StorageAddress pool, PoolChange wanted) throws StorageSystemException, IOException {
     return ChangeRunner.one(
         context, pool.system(), names -> wanted.of(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport extend(Address pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
-      throws StorageFailure, IOException {
+  public ChangeReport extend(StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context, pool.system(), names -> extension(thinPool(names, pool), data, metadata));
   }
@@ -43,15 +43,15 @@ public record PoolService(ServiceContext context) {
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
   ///
   /// @param summary for the report
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport configure(Address pool, PoolChange settings, String summary)
-      throws StorageFailure, IOException {
+  public ChangeReport configure(StorageAddress pool, PoolChange settings, String summary)
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
         names ->
-            ChangeSet.of(settings.options(thinPool(names, pool).uuid()).simplest())
+            ChangeSet.of(settings.options(thinPool(names, pool).uuid()).toPortableChanges())
                 .saying(summary));
   }
 
@@ -59,11 +59,11 @@ public record PoolService(ServiceContext context) {
   ///
   /// @param settings may contain only the maximum size
   /// @param thresholdPercent 0 to disable
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoExtend(
-      Address pool, PoolChange settings, int thresholdPercent, int stepPercent)
-      throws StorageFailure, IOException {
+      StorageAddress pool, PoolChange settings, int thresholdPercent, int stepPercent)
+      throws StorageSystemException, IOException {
     return ChangeRunner.one(
         context,
         pool.system(),
@@ -74,9 +74,9 @@ public record PoolService(ServiceContext context) {
 
   /// Sends a dm-thin message, such as `create_thin 0`.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport sendMessage(Address pool, String message) throws StorageFailure, IOException {
+  public ChangeReport sendMessage(StorageAddress pool, String message) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
@@ -89,9 +89,9 @@ public record PoolService(ServiceContext context) {
 
   /// The pool of that name; without a name, the only one that `wanted` accepts.
   ///
-  /// @throws StorageFailure.Refused if there are several
-  public static Pool find(NameResolver names, String name, Predicate<Pool> wanted)
-      throws StorageFailure {
+  /// @throws StorageSystemException.Refused if there are several
+  public static Pool find(VolumeNameResolver names, String name, Predicate<Pool> wanted)
+      throws StorageSystemException {
     if (!name.isEmpty()) {
       return names.pool(name);
     }
@@ -101,13 +101,13 @@ public record PoolService(ServiceContext context) {
     }
     var system = names.systemName();
     if (pools.isEmpty()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "no matching pool found on %s".formatted(system),
           RemedyAction.SERVE_POOL
               .of()
               .withInstruction("create one with '{command}', or specify its directory with --dir"));
     }
-    throw new StorageFailure.Refused(
+    throw new StorageSystemException.Refused(
         "%s has several pools; specify one of: %s"
             .formatted(
                 system,
@@ -140,19 +140,19 @@ public record PoolService(ServiceContext context) {
 
   private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)
       throws StorageException {
-    if (wanted.hasRareOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
+    if (wanted.hasAdvancedOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
       throw new StorageException.InvalidArgument(
           "--auto-extend-at can be combined only with --auto-extend-by and"
               + " --auto-extend-max; set other options separately");
     }
-    return new Change.SetSelfExtension(
+    return new Change.SetAutoExtend(
         wanted.pool(),
         threshold == 0
             ? null
-            : new Pool.SelfExtension(threshold, step, true, wanted.autoExtendMaximumBytes()));
+            : new Pool.AutoExtendRule(threshold, step, true, wanted.autoExtendMaximumBytes()));
   }
 
-  private static Pool thinPool(NameResolver names, Address address) throws StorageFailure {
+  private static Pool thinPool(VolumeNameResolver names, StorageAddress address) throws StorageSystemException {
     return address.path().isEmpty()
         ? find(names, "", Pool::isThin)
         : names.pool(address.path(), "thin pool", Pool::isThin);

@@ -12,7 +12,7 @@ import io.lumeo.configuration.syntax.Mistake;
 import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.ConfigurationStore;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+  public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
     managed.files().checkReplaceable(sources);
   }
 

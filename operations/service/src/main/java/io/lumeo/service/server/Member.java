@@ -5,10 +5,10 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.CommandTarget;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -47,7 +47,7 @@ public record Member(
   }
 
   /// The target for suggested commands.
-  public CommandTarget commandTarget() {
+  public RemedyTarget commandTarget() {
     return settings.namedTarget(commandOptions);
   }
 
@@ -76,7 +76,7 @@ public record Member(
         requestPoll.run();
       }
       return Optional.of(current);
-    } catch (StorageFailure _) {
+    } catch (StorageSystemException _) {
       if (look.orElse(null) instanceof PollResult.Seen) {
         requestPoll.run(); // which reports the failure
       }
@@ -84,7 +84,7 @@ public record Member(
     }
   }
 
-  private static List<Health.State> states(Inventory inventory) {
+  private static List<HealthStatus.State> states(Inventory inventory) {
     return inventory.pools().stream().map(pool -> pool.health().state()).toList();
   }
 

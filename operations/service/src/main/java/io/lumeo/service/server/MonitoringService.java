@@ -23,7 +23,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,7 +89,7 @@ public record MonitoringService(ManagedSystems managed) {
   ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
   public Remedied applyRemedy(ServerContext context, Alert alert, String id)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     var remedy =
         AlertFix.of(alert, commandOptions()).stream()
             .filter(any -> any.id().equals(id))
@@ -109,9 +109,9 @@ public record MonitoringService(ManagedSystems managed) {
         managed.watch().checkAgain(alert);
       }
       return new Remedied(report, List.of());
-    } catch (StorageFailure.InvalidArgument stale) {
+    } catch (StorageSystemException.InvalidArgument stale) {
       // The caller gave no value, so the pool has changed since the server chose one.
-      throw new StorageFailure.Moved(stale.getMessage() + "; reload the alert");
+      throw new StorageSystemException.StalePlan(stale.getMessage() + "; reload the alert");
     }
   }
 

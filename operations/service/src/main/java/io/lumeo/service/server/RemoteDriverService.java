@@ -8,12 +8,12 @@ import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
 import io.lumeo.service.client.InventoryPage;
-import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.util.Comparator;
@@ -38,34 +38,34 @@ public final class RemoteDriverService {
 
   /// The driver-specific properties of a pool or volume.
   ///
-  /// @throws StorageFailure if it cannot be read
+  /// @throws StorageSystemException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public Details details(String name, String uuid) throws StorageFailure, IOException {
+  public Details details(String name, String uuid) throws StorageSystemException, IOException {
     return new Details(system(name).details(uuid));
   }
 
   /// The unmodified extents of a snapshot.
   ///
-  /// @throws StorageFailure if it cannot be read
+  /// @throws StorageSystemException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public UnmodifiedExtents unmodified(String name, String uuid) throws StorageFailure, IOException {
+  public UnmodifiedExtents unmodified(String name, String uuid) throws StorageSystemException, IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
   }
 
   /// The interrupted plans.
   ///
-  /// @throws StorageFailure if the journal cannot be read
+  /// @throws StorageSystemException if the journal cannot be read
   /// @throws IOException if the system is not the served pool
-  public UnfinishedPlans unfinished(String name) throws StorageFailure, IOException {
-    return new UnfinishedPlans(system(name).unfinished());
+  public UnfinishedPlans unfinished(String name) throws StorageSystemException, IOException {
+    return new UnfinishedPlans(system(name).unfinishedPlans());
   }
 
   /// A page has all pools, and the next volumes by name.
   ///
-  /// @throws StorageFailure if the pool cannot be read
+  /// @throws StorageSystemException if the pool cannot be read
   /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var all = system(name).inventory();
 
     var page =
@@ -79,10 +79,10 @@ public final class RemoteDriverService {
 
   /// Plans a change and caches the plan.
   ///
-  /// @throws StorageFailure if the change is rejected
+  /// @throws StorageSystemException if the change is rejected
   /// @throws IOException if the system is not the served pool
-  public Plan plan(String name, Change change) throws StorageFailure, IOException {
-    var plan = system(name).planFromLastLook(change);
+  public Plan plan(String name, Change change) throws StorageSystemException, IOException {
+    var plan = system(name).planFromCachedState(change);
     synchronized (plans) {
       plans.put(plan.id(), plan);
       if (plans.size() > MOST_KEPT) {
@@ -94,15 +94,15 @@ public final class RemoteDriverService {
 
   /// Applies a cached plan. The client has already enforced the owner's rules.
   ///
-  /// @throws StorageFailure if the plan is unknown or stale, or fails
+  /// @throws StorageSystemException if the plan is unknown or stale, or fails
   /// @throws IOException if the audit log cannot be written
-  public Outcome apply(ServerContext context, String name, String id, Optional<String> verb)
-      throws StorageFailure, IOException {
+  public PlanOutcome apply(ServerContext context, String name, String id, Optional<String> verb)
+      throws StorageSystemException, IOException {
     var plan = kept(id);
     var planned =
-        new ForwardingSystem(system(name)) {
+        new ForwardingStorageSystem(system(name)) {
           @Override
-          public Plan planFromLastLook(Change change) {
+          public Plan planFromCachedState(Change change) {
             return plan;
           }
         };
@@ -123,15 +123,15 @@ public final class RemoteDriverService {
 
   /// Completes or rolls back an interrupted plan. Succeeds if it has ended already.
   ///
-  /// @throws StorageFailure if a step fails
+  /// @throws StorageSystemException if a step fails
   /// @throws IOException if the audit log cannot be written
-  public Outcome settle(ServerContext context, String name, String id, boolean finish)
-      throws StorageFailure, IOException {
+  public PlanOutcome settle(ServerContext context, String name, String id, boolean finish)
+      throws StorageSystemException, IOException {
     var system = system(name);
 
-    var half = system.unfinished().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+    var half = system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
     if (half.isEmpty()) {
-      return Outcome.ended(id);
+      return PlanOutcome.alreadyFinished(id);
     }
     context.requester().audited(true);
     try (var progress = context.progress(Activity.STEPS)) {
@@ -143,11 +143,11 @@ public final class RemoteDriverService {
     }
   }
 
-  private Plan kept(String id) throws StorageFailure {
+  private Plan kept(String id) throws StorageSystemException {
     synchronized (plans) {
       var plan = plans.get(id);
       if (plan == null) {
-        throw new StorageFailure.Moved(
+        throw new StorageSystemException.StalePlan(
             "plan %s has expired or predates a server restart; plan again"
                 .formatted(HumanFormat.sanitize(id)));
       }

@@ -12,7 +12,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.client.DriverBodies;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -130,11 +130,11 @@ public final class ServedSystems {
 
   /// Computes exclusive space and caches it for listings.
   ///
-  /// @throws StorageFailure if the scan fails
+  /// @throws StorageSystemException if the scan fails
   /// @throws IOException if the system has not been polled yet
   public Map<String, Count> count(
       Member member, Inventory seen, Set<String> volumes, ProgressMonitor progress)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var bytes = member.setup().system().exclusiveBytes(volumes, progress);
     var counts = SpaceCounts.at(bytes, now());
     keep(member, seen, counts);

@@ -19,9 +19,9 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.Workspace;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +56,7 @@ public record ServerContext(
     return new OpenSystem(
         systems.member(system).setup(),
         systems.managed().map(ManagedSystems::configuration),
-        NameResolver::new);
+        VolumeNameResolver::new);
   }
 
   @Override
@@ -65,18 +65,18 @@ public record ServerContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException {
+  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
     var member = systems.member(system);
-    return query.run(member.setup().system(), new NameResolver(member.seen()));
+    return query.run(member.setup().system(), new VolumeNameResolver(member.seen()));
   }
 
   @Override
-  public NameResolver readConfigured(String system) throws StorageFailure, IOException {
+  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
     var members = managed().members(system.isEmpty() ? host : Optional.of(system));
     if (members.size() != 1) {
       throw new StorageException.InvalidArgument("specify the 'system' that contains the volumes");
     }
-    return new NameResolver(members.getFirst().setup().system().outline());
+    return new VolumeNameResolver(members.getFirst().setup().system().basicInventory());
   }
 
   @Override
@@ -100,7 +100,7 @@ public record ServerContext(
 
   @Override
   public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return query.run(Optional.of(managed().state().database()));
   }
 
@@ -133,7 +133,7 @@ public record ServerContext(
   }
 
   @Override
-  public String displayName(NameResolver names, Volume volume) {
+  public String displayName(VolumeNameResolver names, Volume volume) {
     return names.inventory().nameOf(volume);
   }
 

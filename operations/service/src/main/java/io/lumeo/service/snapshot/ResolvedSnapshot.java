@@ -10,11 +10,11 @@ import io.lumeo.service.Workspace;
 import io.lumeo.service.change.Guards;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -26,19 +26,19 @@ import java.util.Optional;
 public record ResolvedSnapshot(
     HostSetup host,
     Optional<Configuration> configuration,
-    NameResolver names,
+    VolumeNameResolver names,
     Volume snapshot,
     String name) {
   /// Reads the system. Refuses an incomplete copy, and warns of a diverged one.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     var system = context.open(ref.system());
     var names = system.naming().apply(system.host().system().inventory());
-    var found = IncompleteCopies.check(ref.resolve(names));
-    if (found.tags().contains(OwnTags.DIVERGED)) {
+    var found = IncompleteCopyValidator.check(ref.resolve(names));
+    if (found.tags().contains(VolumeTags.DIVERGED)) {
       context.warn(
           "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
     }

@@ -13,10 +13,10 @@ import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 public record RestoreService(ServiceContext context) {
   /// Restores a snapshot to a new volume.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport toNewVolume(Address address, String name)
-      throws StorageFailure, IOException {
+  public SnapshotReport toNewVolume(StorageAddress address, String name)
+      throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
@@ -42,10 +42,10 @@ public record RestoreService(ServiceContext context) {
 
   /// Replaces the content of the origin, after confirmation and a safety snapshot.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public SnapshotReport inPlace(Address address, boolean keepSnapshot)
-      throws StorageFailure, IOException {
+  public SnapshotReport inPlace(StorageAddress address, boolean keepSnapshot)
+      throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     context.confirm(
         "restoring %s in place will replace the volume's current content%s"
@@ -68,11 +68,11 @@ public record RestoreService(ServiceContext context) {
   /// Copies files and directories out of a snapshot, without overwriting any. Requires root.
   ///
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
-  /// @throws StorageFailure if the snapshot cannot be mounted or the directory is unusable
+  /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotReport files(Address address, List<String> files, @Nullable String to)
-      throws StorageFailure, IOException, InterruptedException {
+  public SnapshotReport files(StorageAddress address, List<String> files, @Nullable String to)
+      throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(copyOut(found.operations(context, workspace), found, files, to));
@@ -81,27 +81,27 @@ public record RestoreService(ServiceContext context) {
 
   /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
   ///
-  /// @throws StorageFailure if the snapshot or file does not exist
+  /// @throws StorageSystemException if the snapshot or file does not exist
   /// @throws IOException if the snapshot cannot be mounted
-  public void download(Address address, String path, Path file) throws StorageFailure, IOException {
+  public void download(StorageAddress address, String path, Path file) throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
         var progress = context.progress(Activity.STEPS)) {
       if (found.host().throughHelper()) {
-        throw new StorageFailure.Denied("the root helper does not give access to volume content");
+        throw new StorageSystemException.Denied("the root helper does not give access to volume content");
       }
       var inspection =
           found
               .operations(context, workspace)
               .download(found.host(), found.snapshot(), path, file, progress);
       if (inspection.copied().isEmpty()) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "cannot download %s from %s: %s"
                 .formatted(
-                    HumanFormat.sanitize(path), found.name(), inspection.findings().getLast().detail()),
+                    HumanFormat.sanitize(path), found.name(), inspection.checks().getLast().detail()),
             RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
-    } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
+    } catch (StorageSystemException.Denied | StorageSystemException.CommandFailed failure) {
       throw new StorageException.Unsupported(
           "this server cannot mount %s because mounting requires root: %s"
               .formatted(found.name(), failure.getMessage()),
@@ -109,21 +109,21 @@ public record RestoreService(ServiceContext context) {
     }
   }
 
-  private static Volume origin(ResolvedSnapshot found) throws StorageFailure {
+  private static Volume origin(ResolvedSnapshot found) throws StorageSystemException {
     return found.inventory().volumes().stream()
         .filter(volume -> volume.uuid().equals(found.snapshot().origin()))
         .findFirst()
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "the origin of %s no longer exists; restore to a new volume with --to"
                     .formatted(found.name())));
   }
 
   private OperationResult copyOut(
       SnapshotOperations restores, ResolvedSnapshot found, List<String> files, @Nullable String to)
-      throws StorageFailure, IOException, InterruptedException {
+      throws StorageSystemException, IOException, InterruptedException {
     if (found.host().throughHelper()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "the root helper does not give access to volume content; run as root or add --sudo");
     }
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
@@ -152,10 +152,10 @@ public record RestoreService(ServiceContext context) {
   /// The default directory's name can be guessed, so another user may have put a link or a
   /// directory there, as in `/tmp`, to read the copies or to have root write them anywhere.
   private static void requireOwn(ResolvedSnapshot found, Path directory)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     var path = directory.toString();
     if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "%s is a symbolic link or belongs to another user; specify a directory with --to"
               .formatted(directory));
     }
@@ -163,32 +163,32 @@ public record RestoreService(ServiceContext context) {
 
   /// The caller's directory on this machine, the login's home on another.
   private static Path workingDirectory(ResolvedSnapshot found)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
   }
 
   private static String require(ResolvedSnapshot found, String... words)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     var result = run(found, words);
     if (!result.succeeded()) {
-      throw new StorageFailure.CommandFailed(
+      throw new StorageSystemException.CommandFailed(
           "%s; specify another directory with --to".formatted(result.errorLine()));
     }
     return result.stdout();
   }
 
   private static CommandResult run(ResolvedSnapshot found, String... words)
-      throws StorageFailure, InterruptedException {
+      throws StorageSystemException, InterruptedException {
     try {
       return found.host().commands().run(HostCommand.of(List.of(words)));
     } catch (HostCommandException e) {
-      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()));
+      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()));
     }
   }
 
-  private static OperationResult line(ResolvedSnapshot found, Inspection inspection) {
+  private static OperationResult line(ResolvedSnapshot found, InspectionReport inspection) {
     var missed =
-        inspection.findings().stream()
+        inspection.checks().stream()
             .filter(finding -> !finding.passed())
             .map(finding -> finding.check() + ": " + finding.detail())
             .toList();

@@ -1,6 +1,6 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import org.jspecify.annotations.Nullable;
 
 /// A request to roll a volume back.
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param safety whether to snapshot the current content first
 /// @param safetyName of that snapshot; null for a name with the time
 public record Rollback(
-    Address snapshot,
+    StorageAddress snapshot,
     @Nullable String volume,
     @Nullable Boolean keepSnapshot,
     boolean safety,

@@ -8,11 +8,11 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotService(ServiceContext context) {
   /// Creates one snapshot, or several atomically.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport create(String system, List<NewSnapshot> wanted)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         system,
@@ -59,18 +59,18 @@ public record SnapshotService(ServiceContext context) {
 
   /// Rolls a volume back, after confirmation.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport rollBack(Rollback wanted) throws StorageFailure, IOException {
+  public ChangeReport rollBack(Rollback wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
 
   /// Extends the store of a classic snapshot.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport extendStore(Address address, SizeChange size)
-      throws StorageFailure, IOException {
+  public ChangeReport extendStore(StorageAddress address, SizeChange size)
+      throws StorageSystemException, IOException {
     return ChangeRunner.one(
         context,
         address.system(),
@@ -85,10 +85,10 @@ public record SnapshotService(ServiceContext context) {
   /// The ranges in which a snapshot differs from an older one.
   ///
   /// @param since a snapshot of the same system; null for all ranges that hold data
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<ChangedExtent> changes(Address address, @Nullable String since)
-      throws StorageFailure, IOException {
+  public List<ChangedExtent> changes(StorageAddress address, @Nullable String since)
+      throws StorageSystemException, IOException {
     return context.read(
         address.system(),
         (system, names) ->
@@ -99,11 +99,11 @@ public record SnapshotService(ServiceContext context) {
 
   /// At most `limit` of these ranges, from a byte offset on.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(
-      Address address, @Nullable String since, long offset, int limit)
-      throws StorageFailure, IOException {
+      StorageAddress address, @Nullable String since, long offset, int limit)
+      throws StorageSystemException, IOException {
     return context.read(
         address.system(),
         (system, names) ->
@@ -117,9 +117,9 @@ public record SnapshotService(ServiceContext context) {
 
   /// Protects a snapshot from deletion until the holder releases it.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport hold(Address address, String holder) throws StorageFailure, IOException {
+  public SnapshotReport hold(StorageAddress address, String holder) throws StorageSystemException, IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
 
@@ -127,10 +127,10 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param isImplied whether the holder is only a default; it is then an error if only others hold
   ///     the snapshot
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport release(Address address, String holder, boolean isImplied)
-      throws StorageFailure, IOException {
+  public SnapshotReport release(StorageAddress address, String holder, boolean isImplied)
+      throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (isImplied) {
       requireHolder(found, holder);
@@ -142,11 +142,11 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param sentinels files that it must contain
   /// @param manifest a file in it with SHA-256 checksums
-  /// @throws StorageFailure if the snapshot does not exist
+  /// @throws StorageSystemException if the snapshot does not exist
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotReport verify(Address address, List<String> sentinels, Optional<Path> manifest)
-      throws StorageFailure, IOException, InterruptedException {
+  public SnapshotReport verify(StorageAddress address, List<String> sentinels, Optional<Path> manifest)
+      throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
       return found.report(found.would("verify it without making permanent changes"));
@@ -167,8 +167,8 @@ public record SnapshotService(ServiceContext context) {
     }
   }
 
-  private ChangeSet rollback(NameResolver names, Rollback wanted)
-      throws StorageFailure, IOException {
+  private ChangeSet rollback(VolumeNameResolver names, Rollback wanted)
+      throws StorageSystemException, IOException {
     var ref = VolumeLookup.snapshot(wanted.snapshot());
     var snapshot =
         wanted.volume() == null
@@ -187,7 +187,7 @@ public record SnapshotService(ServiceContext context) {
     if (wanted.safety()) {
       var seen = names.inventory();
       safety =
-          Objects.requireNonNullElse(wanted.safetyName(), seen.safetyName(volume, seen.takenAt()));
+          Objects.requireNonNullElse(wanted.safetyName(), seen.safetySnapshotName(volume, seen.takenAt()));
       summary += "; its previous content is saved in snapshot '%s'".formatted(safety);
     }
     return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
@@ -195,7 +195,7 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// A UUID also finds a snapshot in the trash, which may be the base of a copy.
-  private static String uuid(NameResolver names, String snapshot) throws StorageFailure {
+  private static String uuid(VolumeNameResolver names, String snapshot) throws StorageSystemException {
     return names.inventory().volume(snapshot).isPresent()
         ? snapshot
         : names.snapshot(snapshot).uuid();
@@ -216,10 +216,10 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Another user's hold must be named explicitly.
-  private static void requireHolder(ResolvedSnapshot found, String user) throws StorageFailure {
+  private static void requireHolder(ResolvedSnapshot found, String user) throws StorageSystemException {
     var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
     if (!holders.isEmpty() && !holders.contains(user)) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "%s is held by %s, not by you; specify the holder with --by"
               .formatted(found.name(), String.join(", ", holders)));
     }

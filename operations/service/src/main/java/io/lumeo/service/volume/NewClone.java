@@ -1,6 +1,6 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.util.Collection;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param active whether it gets a device at once
 /// @param options values of the options that the pool declares
 public record NewClone(
-    Address origin,
+    StorageAddress origin,
     String name,
     boolean active,
     Collection<String> tags,

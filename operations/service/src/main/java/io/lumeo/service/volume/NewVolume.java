@@ -1,6 +1,6 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.StorageAddress;
 import java.util.Collection;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param externalOrigin a file or device that is read where the volume is unwritten, or null
 /// @param options values of the options that the pool declares
 public record NewVolume(
-    Address pool,
+    StorageAddress pool,
     String name,
     long sizeBytes,
     Collection<String> tags,

@@ -1,7 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.util.Collection;
 import java.util.TreeSet;
@@ -18,7 +18,7 @@ public record TagEdit(
     if (all != null) {
       all.stream().filter(tag -> !volume.tags().contains(tag)).forEach(added::add);
       for (var tag : volume.tags()) {
-        if (!OwnTags.isRecord(tag) && !all.contains(tag) && !add.contains(tag)) {
+        if (!VolumeTags.isInternal(tag) && !all.contains(tag) && !add.contains(tag)) {
           removed.add(tag);
         }
       }

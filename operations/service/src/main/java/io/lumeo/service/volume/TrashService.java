@@ -8,11 +8,11 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,11 +30,11 @@ public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
-      throws StorageFailure, IOException {
-    var time = Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME);
+      throws StorageSystemException, IOException {
+    var time = Objects.requireNonNullElse(keepFor, Change.Trash.DEFAULT_RETENTION);
     return ChangeRunner.run(
         context,
         systemOf(refs),
@@ -54,9 +54,9 @@ public record TrashService(ServiceContext context) {
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport delete(List<VolumeLookup> refs) throws StorageFailure, IOException {
+  public ChangeReport delete(List<VolumeLookup> refs) throws StorageSystemException, IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
@@ -66,9 +66,9 @@ public record TrashService(ServiceContext context) {
 
   /// Restores a volume from the trash under its former name.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport restore(Address address) throws StorageFailure, IOException {
+  public ChangeReport restore(StorageAddress address) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -82,9 +82,9 @@ public record TrashService(ServiceContext context) {
   /// Deletes a volume in the trash permanently, after confirmation.
   ///
   /// @param early whether to do so before its retention time is over
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport purge(Address address, boolean early) throws StorageFailure, IOException {
+  public ChangeReport purge(StorageAddress address, boolean early) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -93,11 +93,11 @@ public record TrashService(ServiceContext context) {
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport purgeAll(String system) throws StorageFailure, IOException {
+  public ChangeReport purgeAll(String system) throws StorageSystemException, IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
-    var trash = inventory.volumes().stream().filter(NameResolver::isTrashed).toList();
+    var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();
     var loss = "everything in the trash will be permanently deleted: " + listed(trash);
     return trash.isEmpty()
         ? new ChangeReport(List.of())
@@ -116,8 +116,8 @@ public record TrashService(ServiceContext context) {
     return first.system();
   }
 
-  private Set<Volume> resolveAll(NameResolver names, List<VolumeLookup> refs, boolean prompts)
-      throws StorageFailure, IOException {
+  private Set<Volume> resolveAll(VolumeNameResolver names, List<VolumeLookup> refs, boolean prompts)
+      throws StorageSystemException, IOException {
     var volumes = new LinkedHashSet<Volume>();
     for (var ref : refs) {
       var volume = resolve(names, ref);
@@ -127,15 +127,15 @@ public record TrashService(ServiceContext context) {
     return volumes;
   }
 
-  private Volume resolve(NameResolver names, VolumeLookup ref) throws StorageFailure, IOException {
+  private Volume resolve(VolumeNameResolver names, VolumeLookup ref) throws StorageSystemException, IOException {
     try {
       return ref.resolve(names);
-    } catch (StorageFailure.NotFound failure) {
+    } catch (StorageSystemException.NotFound failure) {
       if (ref.kind() != VolumeLookup.Kind.BY_SYNTAX
           || !names.isVolumeOrSnapshot(ref.address().path())) {
         throw failure;
       }
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           failure.getMessage(),
           RemedyAction.TRASH_SNAPSHOT
               .of(ref.address())
@@ -154,11 +154,11 @@ public record TrashService(ServiceContext context) {
   }
 
   /// Names the volume by its UUID if the trash already has one of its name.
-  private Remedy hint(RemedyAction action, String label, NameResolver names, Volume volume)
+  private Remedy hint(RemedyAction action, String label, VolumeNameResolver names, Volume volume)
       throws IOException {
     var address = names.address(volume);
     if (names.isInTrash(address.path())) {
-      address = new Address(address.system(), volume.uuid());
+      address = new StorageAddress(address.system(), volume.uuid());
     }
     return action
         .of(address)
@@ -171,7 +171,7 @@ public record TrashService(ServiceContext context) {
     for (var volume : volumes) {
       boolean isEarly =
           early
-              && OwnTags.trashedUntilIn(volume.tags())
+              && VolumeTags.trashedUntilIn(volume.tags())
                   .map(inventory.takenAt()::isBefore)
                   .orElse(true);
       changes.add(
@@ -187,6 +187,6 @@ public record TrashService(ServiceContext context) {
   }
 
   private static String formerName(Volume volume) {
-    return OwnTags.trashedNameIn(volume.tags()).orElseThrow();
+    return VolumeTags.trashedNameIn(volume.tags()).orElseThrow();
   }
 }

@@ -1,13 +1,13 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.Address;
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.SnapshotSelector;
 
 /// The address of a volume or snapshot, and which of the two it may name.
-public record VolumeLookup(Address address, Kind kind) {
+public record VolumeLookup(StorageAddress address, Kind kind) {
   /// The kinds of object that an address may denote.
   public enum Kind {
     VOLUME,
@@ -17,19 +17,19 @@ public record VolumeLookup(Address address, Kind kind) {
     BY_SYNTAX
   }
 
-  public static VolumeLookup volume(Address address) {
+  public static VolumeLookup volume(StorageAddress address) {
     return new VolumeLookup(address, Kind.VOLUME);
   }
 
-  public static VolumeLookup snapshot(Address address) {
+  public static VolumeLookup snapshot(StorageAddress address) {
     return new VolumeLookup(address, Kind.SNAPSHOT);
   }
 
-  public static VolumeLookup any(Address address) {
+  public static VolumeLookup any(StorageAddress address) {
     return new VolumeLookup(address, Kind.ANY);
   }
 
-  public static VolumeLookup bySyntax(Address address) {
+  public static VolumeLookup bySyntax(StorageAddress address) {
     return new VolumeLookup(address, Kind.BY_SYNTAX);
   }
 
@@ -39,8 +39,8 @@ public record VolumeLookup(Address address, Kind kind) {
 
   /// Looks it up.
   ///
-  /// @throws StorageFailure.NotFound if the inventory has nothing of this name and kind
-  public Volume resolve(NameResolver names) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if the inventory has nothing of this name and kind
+  public Volume resolve(VolumeNameResolver names) throws StorageSystemException {
     var path = address.path();
     return switch (kind) {
       case VOLUME -> names.volume(path);
@@ -53,12 +53,12 @@ public record VolumeLookup(Address address, Kind kind) {
   /// Rejects changing a snapshot that was selected by time, unless a prompt will show which one it
   /// is. Snapshots are often named after dates, and a repeated script must not hit a different one.
   ///
-  /// @throws StorageFailure if it was selected by time and there is no prompt
-  public void requireShown(NameResolver names, Volume found, boolean asks) throws StorageFailure {
+  /// @throws StorageSystemException if it was selected by time and there is no prompt
+  public void requireShown(VolumeNameResolver names, Volume found, boolean asks) throws StorageSystemException {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
     if (!asks && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           ("snapshot %s does not exist, and selecting by time requires a confirmation"
               + " prompt; did you mean %s?")
               .formatted(address.quoted(), names.address(found).quoted()));

@@ -8,15 +8,15 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.SpaceExplanation;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.NameResolver;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.Maintenance;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.IncompleteCopies;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 public record VolumeService(ServiceContext context) {
   /// Creates an empty volume.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport create(NewVolume wanted) throws StorageFailure, IOException {
+  public ChangeReport create(NewVolume wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         wanted.pool().system(),
@@ -55,13 +55,13 @@ public record VolumeService(ServiceContext context) {
 
   /// Creates a writable clone.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport createClone(NewClone wanted) throws StorageFailure, IOException {
+  public ChangeReport createClone(NewClone wanted) throws StorageSystemException, IOException {
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
-          if (source.tags().contains(OwnTags.DIVERGED)) {
+          if (source.tags().contains(VolumeTags.DIVERGED)) {
             context.warn(
                 "%s is a copy that differs from its source snapshot"
                     .formatted(names.address(source)));
@@ -81,9 +81,9 @@ public record VolumeService(ServiceContext context) {
 
   /// Renames a volume.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport rename(VolumeLookup ref, String newName) throws StorageFailure, IOException {
+  public ChangeReport rename(VolumeLookup ref, String newName) throws StorageSystemException, IOException {
     return change(
         ref,
         (names, volume) -> {
@@ -96,87 +96,87 @@ public record VolumeService(ServiceContext context) {
   /// Changes the tags, the quota, or both. At least one must be given.
   ///
   /// @param quotaBytes 0 for no limit
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> setting(volume, tags, quotaBytes));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport resize(VolumeLookup ref, Resize wanted) throws StorageFailure, IOException {
-    return change(ref, (_, volume) -> resizing(ref, IncompleteCopies.check(volume), wanted));
+  public ChangeReport resize(VolumeLookup ref, Resize wanted) throws StorageSystemException, IOException {
+    return change(ref, (_, volume) -> resizing(ref, IncompleteCopyValidator.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport trim(VolumeLookup ref) throws StorageFailure, IOException {
+  public ChangeReport trim(VolumeLookup ref) throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
   /// Creates or removes the block device of a volume.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport activate(VolumeLookup ref, boolean active)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
 
   /// Lets a volume be activated with its volume group.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport autoActivate(VolumeLookup ref) throws StorageFailure, IOException {
-    return changeComplete(ref, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
+  public ChangeReport autoActivate(VolumeLookup ref) throws StorageSystemException, IOException {
+    return changeComplete(ref, uuid -> new Change.Maintain(uuid, MaintenanceTask.AUTOACTIVATE));
   }
 
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport unlock(VolumeLookup ref, @Nullable String keyFile)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
   /// Closes an encrypted volume.
   ///
-  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport lock(VolumeLookup ref) throws StorageFailure, IOException {
+  public ChangeReport lock(VolumeLookup ref) throws StorageSystemException, IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
   /// Explains the space that a volume uses.
   ///
-  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public SpaceExplanation explain(VolumeLookup ref) throws StorageFailure, IOException {
+  public SpaceUsageExplanation explain(VolumeLookup ref) throws StorageSystemException, IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
 
   private interface Builder {
-    ChangeSet build(NameResolver names, Volume volume) throws StorageFailure, IOException;
+    ChangeSet build(VolumeNameResolver names, Volume volume) throws StorageSystemException, IOException;
   }
 
   private ChangeReport change(VolumeLookup ref, Builder builder)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context, ref.system(), names -> builder.build(names, ref.resolve(names)));
   }
 
   private ChangeReport changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
-      throws StorageFailure, IOException {
+      throws StorageSystemException, IOException {
     return change(
-        ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopies.check(volume).uuid())));
+        ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
   }
 
   private static ChangeSet setting(
@@ -197,7 +197,7 @@ public record VolumeService(ServiceContext context) {
     var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
     return ChangeSet.of(changes)
         .saying(
-            "volume '%s' has %s and %s".formatted(volume.name(), OwnTags.inWords(after), quota));
+            "volume '%s' has %s and %s".formatted(volume.name(), VolumeTags.describe(after), quota));
   }
 
   private static ChangeSet resizing(VolumeLookup ref, Volume volume, Resize wanted)
@@ -225,8 +225,8 @@ public record VolumeService(ServiceContext context) {
     }
     var fileSystem =
         grow == null
-            ? WithFileSystem.GROW_IF_SEEN
-            : grow ? WithFileSystem.GROW : WithFileSystem.LEAVE;
+            ? FileSystemResize.GROW_IF_DETECTED
+            : grow ? FileSystemResize.GROW : FileSystemResize.LEAVE;
     var changes = ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).saying(summary);
     var data = volume.data();
     boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Usage;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
@@ -33,7 +33,7 @@ class InventoryPageTest {
             "createdAt",
             Instant.ofEpochSecond(number),
             "data",
-            new Usage(100, number),
+            new SpaceUsage(100, number),
             "tags",
             new TreeSet<>(List.of("tag-" + number)),
             "attributes",

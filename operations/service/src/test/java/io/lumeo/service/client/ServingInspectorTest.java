@@ -7,9 +7,9 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -37,7 +37,7 @@ class ServingInspectorTest {
   @Test
   void aWriteThatFindsNoPlaceIsNotTakenForDamage() {
     assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
-        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
         .hasMessageStartingWith("cannot write the inspection's temporary files");
   }
 
@@ -46,30 +46,30 @@ class ServingInspectorTest {
     var inspector =
         new ServingInspector((_, address, _, _) -> {
           volume.close();
-          return new Inspection(List.of(replayLog(address)), List.of());
+          return new InspectionReport(List.of(replayLog(address)), List.of());
         });
 
     assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Failed.class);
   }
 
-  private Inspection inspect(long scratchBytes) throws StorageFailure, IOException {
+  private InspectionReport inspect(long scratchBytes) throws StorageSystemException, IOException {
     return new ServingInspector(
-            (_, address, _, _) -> new Inspection(List.of(replayLog(address)), List.of()),
+            (_, address, _, _) -> new InspectionReport(List.of(replayLog(address)), List.of()),
             scratchBytes)
         .inspect("one", volume, REQUEST, ProgressMonitor.none());
   }
 
-  private static Finding replayLog(String address) {
+  private static CheckOutcome replayLog(String address) {
     var socket = UnixDomainSocketAddress.of(address.substring(address.indexOf('=') + 1));
     try (var disk = NbdClient.connect(socket, "clone")) {
       var written = MemorySegment.ofArray(new byte[LOG_BYTES]).fill((byte) 9);
       var read = MemorySegment.ofArray(new byte[LOG_BYTES]);
       disk.write(0, written);
       disk.read(0, read);
-      return new Finding("mount", read.mismatch(written) == -1, "");
+      return new CheckOutcome("mount", read.mismatch(written) == -1, "");
     } catch (IOException e) {
-      return new Finding("mount", false, e.toString());
+      return new CheckOutcome("mount", false, e.toString());
     }
   }
 }

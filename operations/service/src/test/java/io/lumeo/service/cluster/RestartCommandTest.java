@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.driver.RollingUpgrade.Step;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Timeouts;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class RestartCommandTest {
       new RestartCommand(List.of("ssh", "{address}", "{role}@{node}"), Timeouts.HANG);
 
   @Test
-  void theAddressComesWithoutItsPort() throws StorageFailure {
+  void theAddressComesWithoutItsPort() throws StorageSystemException {
     assertThat(command.wordsFor(at("db-1.example.org:10001")))
         .containsExactly("ssh", "db-1.example.org", "datanode@d1");
     assertThat(command.wordsFor(at("[fd00::1]:10001"))).contains("fd00::1");

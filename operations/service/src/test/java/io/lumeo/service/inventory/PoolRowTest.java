@@ -3,14 +3,14 @@ package io.lumeo.service.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.testing.SampleDataPool;
 import org.junit.jupiter.api.Test;
 
 class PoolRowTest {
   @Test
   void aVolumeIsCountedWhereItHasItsNameAndPromisedWhereItHasItsData() {
-    var names = new NameResolver(SampleDataPool.inventory());
+    var names = new VolumeNameResolver(SampleDataPool.inventory());
 
     assertThat(names.inventory().pools())
         .map(pool -> PoolRow.of(names, pool, null))

@@ -7,7 +7,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.testing.ScriptedCommands;
 import java.util.List;
@@ -58,7 +58,7 @@ class ServedVolumesTest {
   }
 
   @Test
-  void theHelperDoesAllThatItTakesAndNothingStays() throws StorageFailure {
+  void theHelperDoesAllThatItTakesAndNothingStays() throws StorageSystemException {
     var found =
         ServedVolumes.seenBy(host, true).inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
@@ -77,13 +77,13 @@ class ServedVolumesTest {
     assertThatThrownBy(() ->
             ServedVolumes.seenBy(host, false)
                 .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("connection refused");
     assertThat(ran()).last().asString().startsWith("rmdir ");
   }
 
   @Test
-  void whatAKilledInspectionHasLeftIsTakenDown() throws StorageFailure {
+  void whatAKilledInspectionHasLeftIsTakenDown() throws StorageSystemException {
     ServedVolumes.seenBy(host, true).removeLeftover(INSPECTION);
     assertThat(host.ran()).allMatch(CommandAllowlist::allows);
     assertThat(ran())

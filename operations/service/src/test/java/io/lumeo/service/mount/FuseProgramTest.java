@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

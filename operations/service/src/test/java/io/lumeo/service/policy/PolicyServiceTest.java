@@ -8,7 +8,7 @@ import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PolicyServiceTest extends ServiceFixture {
-  private PolicyService.Edited add() throws StorageFailure, IOException {
+  private PolicyService.Edited add() throws StorageSystemException, IOException {
     var hourly = new PolicyChange(List.of(), "@hourly", null, null, 3, Map.of(), null);
     return new PolicyService(context).add(null, List.of(at("db")), hourly, "");
   }

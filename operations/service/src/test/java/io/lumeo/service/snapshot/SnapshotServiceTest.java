@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.ServiceFixture;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import org.junit.jupiter.api.Test;
 
@@ -31,9 +31,9 @@ class SnapshotServiceTest extends ServiceFixture {
     var snapshots = new SnapshotService(context);
     snapshots.hold(at("db@monday"), "anna");
     assertThatThrownBy(() -> snapshots.release(at("db@monday"), "bert", true))
-        .isInstanceOf(StorageFailure.Refused.class);
+        .isInstanceOf(StorageSystemException.Refused.class);
     snapshots.release(at("db@monday"), "anna", false);
-    assertThat(names("a").snapshot("db@monday").tags()).doesNotContain(OwnTags.hold("anna"));
+    assertThat(names("a").snapshot("db@monday").tags()).doesNotContain(VolumeTags.hold("anna"));
   }
 
   @Test

@@ -7,7 +7,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Declined;
 import io.lumeo.service.ServiceFixture;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +38,7 @@ class TrashServiceTest extends ServiceFixture {
   void nothingIsDeletedUnlessAllAreFound() throws Exception {
     var refs = List.of(DB, VolumeLookup.volume(at("missing")));
     assertThatThrownBy(() -> new TrashService(context).delete(refs))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
     assertThat(names("a").isVolumeOrSnapshot("db")).isTrue();
   }
 

@@ -6,7 +6,7 @@ import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +46,7 @@ class VolumeServiceTest extends ServiceFixture {
       new VolumeService(context).set(ref, new TagEdit(List.of(tag), List.of(), List.of()), null);
     }
     assertThat(ref.resolve(names("a")).tags())
-        .contains("new", OwnTags.hold("anna"))
+        .contains("new", VolumeTags.hold("anna"))
         .doesNotContain("old");
   }
 }

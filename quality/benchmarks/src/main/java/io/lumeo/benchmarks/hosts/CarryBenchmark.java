@@ -9,8 +9,8 @@ import io.lumeo.benchmarks.Trees;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.SshCommandRunner;
-import io.lumeo.storage.content.RunDigest;
-import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Pipe;
@@ -105,20 +105,20 @@ public final class CarryBenchmark {
     var written = Pipe.open();
     var reading = begin(one, HostCommand.of(read()).withSink(read.sink()), read.sink());
     var writing = begin(other, HostCommand.of(write()).withSource(written.source()), written.source());
-    var digest = new RunDigest();
+    var digest = new PaddedDigest();
     try (var source = read.source();
         var sink = written.sink()) {
-      var piece = ByteBuffer.allocate(VolumeParts.MOST_BYTES);
+      var piece = ByteBuffer.allocate(VolumeRangeChannel.MAX_IO_BYTES);
       for (int at = 0; at < BYTES; at += piece.capacity()) {
         piece.clear();
         for (int count = 0; piece.hasRemaining() && count >= 0; ) {
           count = source.read(piece);
         }
-        digest.add(piece.flip());
+        digest.update(piece.flip());
         writeAll(piece, sink);
       }
     }
-    digest.end();
+    digest.finish();
     await(reading);
     await(writing);
   }

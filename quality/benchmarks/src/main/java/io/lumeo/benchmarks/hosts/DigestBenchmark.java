@@ -6,7 +6,7 @@ import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.benchmarks.Medians;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ManyVolumes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -62,7 +62,7 @@ public final class DigestBenchmark {
         throw new IOException("of %d volumes %d were seen".formatted(VOLUMES, volumes));
       }
       return spent / 1e6;
-    } catch (StorageFailure e) {
+    } catch (StorageSystemException e) {
       throw new IOException(e);
     }
   }

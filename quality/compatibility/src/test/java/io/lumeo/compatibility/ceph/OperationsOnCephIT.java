@@ -12,7 +12,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.ServedVolumes;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Nightly;
@@ -57,7 +57,7 @@ class OperationsOnCephIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
     var cluster = (Cluster) place();
     var commands = cluster.rig.commands();
     expectACutPlanIsFoundAndFinished(
@@ -120,7 +120,7 @@ class OperationsOnCephIT extends OperationsSuite {
       Thread.ofPlatform().daemon().start(writer);
     }
 
-    StorageSystem system(CommandRunner commands) throws StorageFailure {
+    StorageSystem system(CommandRunner commands) throws StorageSystemException {
       return CephDriver.on(
           commands,
           "ceph",
@@ -186,7 +186,7 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws StorageFailure {
+    public boolean holds(String uuid, String name) throws StorageSystemException {
       fetch(String.valueOf(system.details(uuid).get("rbd")));
       return Tool.named("debugfs").run("-R", "cat " + name, image()).stdout().equals(name + "\n");
     }

@@ -11,7 +11,7 @@ import io.lumeo.compatibility.Document;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
 import io.lumeo.compatibility.PageRunner;
 import io.lumeo.server.WholeCommand;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
@@ -108,7 +108,7 @@ class ClusterUpgradeIT {
     assertThat(up.awaitEnd()).isZero();
   }
 
-  private List<RollingUpgrade.Step> restartAll() throws StorageFailure {
+  private List<RollingUpgrade.Step> restartAll() throws StorageSystemException {
     var upgrade = Upgrades.of(new ClusterDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);

@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
@@ -82,7 +82,7 @@ class FaultRoundsIT {
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
   void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = InMemory.class) Path dir)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
       for (var file : old.toList()) {
@@ -137,7 +137,7 @@ class FaultRoundsIT {
   /// As `lumeo cluster upgrade --all` does, but only one node of each role: the next that has not
   /// had its turn, and of the masters the leader first.
   private void upgrade(int round, ClusterOnMachines cluster, RegisterClients clients)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     cluster.awaitWhole();
     var upgrade =
         Upgrades.of(
@@ -164,7 +164,7 @@ class FaultRoundsIT {
   private static List<RollingUpgrade.Step> planOf(RollingUpgrade upgrade) {
     return await()
         .pollInSameThread()
-        .ignoreExceptionsInstanceOf(StorageFailure.class)
+        .ignoreExceptionsInstanceOf(StorageSystemException.class)
         .until(() -> upgrade.plan(true), plan -> !plan.isEmpty());
   }
 

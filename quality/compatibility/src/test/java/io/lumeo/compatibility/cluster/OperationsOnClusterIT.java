@@ -12,9 +12,9 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemory;
 import io.lumeo.tuning.Place;
@@ -64,7 +64,7 @@ class OperationsOnClusterIT extends OperationsSuite {
 
   private static void create(
       StorageSystem system, String pool, String name, long bytes, Map<String, String> options)
-      throws StorageFailure {
+      throws StorageSystemException {
     var create =
         new Change.CreateVolume(
             pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
@@ -166,12 +166,12 @@ class OperationsOnClusterIT extends OperationsSuite {
       var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
       cluster.stop(node.id());
       cluster.start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
-      await().until(() -> ClusterAdministration.of(system).status().health() == Health.State.OK);
+      await().until(() -> ClusterAdministration.of(system).status().health() == HealthStatus.State.OK);
     }
 
     /// The gateway gives a lease back a moment after its client has gone.
     @Override
-    public void rest() throws StorageFailure {
+    public void rest() throws StorageSystemException {
       await()
           .until(() ->
               system.inventory().volumes().stream()

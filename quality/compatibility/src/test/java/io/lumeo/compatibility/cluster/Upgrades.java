@@ -4,7 +4,7 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.node.ClusterDirectory;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Timeouts;
 import java.lang.System.Logger.Level;
 import java.time.InstantSource;
@@ -17,7 +17,7 @@ final class Upgrades {
   private Upgrades() {}
 
   static RollingUpgrade of(ClusterDirectory cluster, RollingUpgrade.Restart restart)
-      throws StorageFailure {
+      throws StorageSystemException {
     var credentials = Map.of("credentials", cluster.credentials().toString());
     var system =
         new ClusterDriver().open("cluster", credentials, cluster.path(), InstantSource.system());

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.lvm;
 
-import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
-import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.HostCommand;
@@ -10,10 +10,10 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
-import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
+import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Tool;
@@ -80,8 +80,8 @@ class DiskInspectionIT {
       file.seek(SUPERBLOCK);
       file.write(new byte[1024]);
     }
-    assertThat(inspect(LocalCommandRunner.direct(), image, directory).with(FAILED))
-        .extracting(Finding::check)
+    assertThat(inspect(LocalCommandRunner.direct(), image, directory).checksWith(FAILED))
+        .extracting(CheckOutcome::check)
         .contains("partition 2: check the file system");
   }
 
@@ -101,7 +101,7 @@ class DiskInspectionIT {
           NOT_VERIFIABLE | empty          | truncate -s 16M d; echo label: gpt >t; sfdisk -q --no-tell-kernel d <t
           """)
   void aLostSignatureIsDamageAndRawDataIsNot(Verdict verdict, String detail, String making)
-      throws StorageFailure {
+      throws StorageSystemException {
     var script =
         """
         cd "$1"; PATH=$PATH:/usr/sbin:/sbin
@@ -113,10 +113,10 @@ class DiskInspectionIT {
     var found =
         new DeviceInspection(new HostCommands(LocalCommandRunner.direct()), directory.resolve("look"))
             .inspect(directory.resolve("d").toString(), true, request, ProgressMonitor.none());
-    assertThat(found.findings()).singleElement().asString().contains(verdict.name(), detail);
+    assertThat(found.checks()).singleElement().asString().contains(verdict.name(), detail);
   }
 
-  private Inspection inspect(CommandRunner commands, Path image, Path out) throws StorageFailure {
+  private InspectionReport inspect(CommandRunner commands, Path image, Path out) throws StorageSystemException {
     return new DeviceInspection(new HostCommands(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }

@@ -21,9 +21,9 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.Doctor;
 import io.lumeo.reports.doctor.TextReport;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.health.Advisor;
-import io.lumeo.storage.health.ChangeRemedies;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -124,13 +124,13 @@ class DoctorOnLvmIT {
   }
 
   @Test
-  void everyTroubleIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageFailure {
+  void everyTroubleIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
       var system = LvmGuest.system(unchanged, directory, DriverRules.defaults().reservePercent());
-      var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
-      var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+      var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+      var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
       var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();
       var now = diagnosis.inventory().takenAt();
       var alerts =
@@ -265,19 +265,19 @@ class DoctorOnLvmIT {
     }
   }
 
-  private static void mend(LvmGuest guest, List<Problem> findings) throws StorageFailure {
+  private static void mend(LvmGuest guest, List<Problem> findings) throws StorageSystemException {
     guest.shell(
         """
         dmsetup resume vg-stuck
         dmsetup message vg-ahead-tpool 0 set_transaction_id 7 1
         rmdir /run/lvm-system/backup/astray
         """);
-    guest.system.outline();
+    guest.system.basicInventory();
     for (var code : MENDED) {
       var change =
           Objects.requireNonNull(
-              ChangeRemedies.change(advice(findings, code, subject(code)).getFirst()));
-      guest.system.apply(guest.system.planFromLastLook(change), ProgressMonitor.none());
+              ChangeRemedyConverter.toChange(advice(findings, code, subject(code)).getFirst()));
+      guest.system.apply(guest.system.planFromCachedState(change), ProgressMonitor.none());
     }
     var left = guest.examine().findings();
     assertThat(MENDED)
@@ -287,7 +287,7 @@ class DoctorOnLvmIT {
   }
 
   /// What cannot be so at the same time as the rest. The devices file hides all groups but one.
-  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageFailure {
+  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageSystemException {
     guest.shell(
         """
         cd /run/lvm-system

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.lvm;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -103,7 +103,7 @@ record GroupOnDisk(String name, Map<String, String> values) {
   /// The uuid by which Lumeo knows a volume, hidden ones included.
   String uuid(String volume) {
     var tags = values.getOrDefault("%s/logical_volumes/%s/tags".formatted(name, volume), "");
-    return OwnTags.identityIn(List.of(tags.split("[\\[\\], ]+")))
+    return VolumeTags.identityIn(List.of(tags.split("[\\[\\], ]+")))
         .orElseGet(() -> value("logical_volumes/%s/id".formatted(volume)));
   }
 

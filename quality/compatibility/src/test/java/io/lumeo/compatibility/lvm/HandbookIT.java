@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.Document;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -175,7 +175,7 @@ class HandbookIT {
   }
 
   private void mend(String name, Handbook.Section section, Failure failure)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     var own = directory.resolve(Integer.toString(name.hashCode() & 0xfffffff));
     assertThat(own.toFile().mkdir()).isTrue();
     disk = own.resolve("disk0");
@@ -191,7 +191,7 @@ class HandbookIT {
   }
 
   private static void checkDoctor(LvmGuest guest, String trouble, boolean isThere)
-      throws StorageFailure {
+      throws StorageSystemException {
     if (trouble.isEmpty()) {
       return;
     }

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.KilledProcess;
 import io.lumeo.compatibility.KilledProcess.Moment;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -110,7 +110,7 @@ class KilledPlansIT {
             guest.uuid("night"), true, List.of("lost+found"), Map.of(), List.of(), null);
     KilledProcess.inspect(guest, guest.uuid("night"), Moment.BEFORE, "e2fsck");
     assertThat(guest.output("ls /dev/mapper")).contains("lumeo-verify-");
-    assertThat(guest.system.unfinished()).isEmpty();
+    assertThat(guest.system.unfinishedPlans()).isEmpty();
     assertThat(guest.output("ls /dev/mapper")).doesNotContain("lumeo-verify-");
     assertThat(guest.system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
     guest.expectWritten("secret");
@@ -124,21 +124,21 @@ class KilledPlansIT {
   }
 
   private Change grow(String name, long mib) {
-    return new Change.ExtendVolume(guest.uuid(name), mib * MIB, WithFileSystem.GROW);
+    return new Change.ExtendVolume(guest.uuid(name), mib * MIB, FileSystemResize.GROW);
   }
 
   /// What the next process finds.
   private UnfinishedPlan killed(Change change, Moment moment, String command) throws Exception {
     KilledProcess.apply(guest, change, moment, command);
-    var unfinished = guest.system.unfinished();
+    var unfinished = guest.system.unfinishedPlans();
     assertThat(unfinished).hasSize(1);
     assertThat(unfinished.getFirst().plan().change()).isEqualTo(change);
     return unfinished.getFirst();
   }
 
-  private Result finish(UnfinishedPlan plan) throws StorageFailure {
-    var result = guest.system.finish(plan, ProgressMonitor.none()).result();
-    assertThat(guest.system.unfinished()).isEmpty();
+  private Result finish(UnfinishedPlan plan) throws StorageSystemException {
+    var result = guest.system.resume(plan, ProgressMonitor.none()).result();
+    assertThat(guest.system.unfinishedPlans()).isEmpty();
     return result;
   }
 }

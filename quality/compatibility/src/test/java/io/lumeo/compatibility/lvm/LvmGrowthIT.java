@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +28,7 @@ class LvmGrowthIT {
   @TempDir Path directory;
 
   @Test
-  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo() throws IOException, StorageFailure {
+  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1600, 300, 300, 300)) {
       guest.rig.loadRaid();
       guest.shell(
@@ -57,7 +57,7 @@ class LvmGrowthIT {
       for (var name : all) {
         long size = (guest.mib(name) + 61) * MIB;
         var plan =
-            guest.system.plan(new Change.ExtendVolume(guest.uuid(name), size, WithFileSystem.GROW));
+            guest.system.plan(new Change.ExtendVolume(guest.uuid(name), size, FileSystemResize.GROW));
         var grown = guest.system.apply(plan, ProgressMonitor.none());
         assertThat(grown.result()).isEqualTo(Result.DONE);
         assertThat(guest.mib(name)).isEqualTo(size / MIB + 3); // whole extents
@@ -98,7 +98,7 @@ class LvmGrowthIT {
                   "vg: 32 extents (128 MiB) less free than before"));
 
   /// A mount point that a shell would take for orders, quotes, blanks and lines of its own.
-  private static void growsWhereverItIsMounted(LvmGuest guest, String name) throws StorageFailure {
+  private static void growsWhereverItIsMounted(LvmGuest guest, String name) throws StorageSystemException {
     var point = "/mnt/it's \"$(touch pwned)\" `touch pwned` \\ \t\nb;touch pwned";
     guest.shell("umount /mnt/%s", name);
     guest.rig.run("mkdir", "-p", point).expectSuccess();
@@ -106,14 +106,14 @@ class LvmGrowthIT {
     var volume = guest.volume(name);
     assertThat(volume.fileSystem().mountPoint()).isEqualTo(point);
     var grow =
-        new Change.ExtendVolume(volume.uuid(), volume.sizeBytes() + 32 * MIB, WithFileSystem.GROW);
+        new Change.ExtendVolume(volume.uuid(), volume.sizeBytes() + 32 * MIB, FileSystemResize.GROW);
     assertThat(guest.apply(grow).result()).isEqualTo(Result.DONE);
     assertThat(guest.apply(new Change.Trim(volume.uuid())).result()).isEqualTo(Result.DONE);
     guest.shell("test ! -e pwned; test ! -e /pwned");
   }
 
   @Test
-  void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused() throws IOException, StorageFailure {
+  void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
@@ -131,7 +131,7 @@ class LvmGrowthIT {
 
       // Somebody extended the volume and no more.
       guest.shell("lvextend -q -L 80M vg/ext; umount /mnt/ext");
-      var wanted = new Change.ExtendVolume(guest.uuid("ext"), 80 * MIB, WithFileSystem.GROW);
+      var wanted = new Change.ExtendVolume(guest.uuid("ext"), 80 * MIB, FileSystemResize.GROW);
       assertThat(guest.apply(wanted).result()).isEqualTo(Result.DONE);
       assertThat(guest.apply(wanted).result()).isEqualTo(Result.UNCHANGED);
       guest.shell("e2fsck -fn /dev/vg/ext; mount /dev/vg/ext /mnt/ext");
@@ -145,19 +145,19 @@ class LvmGrowthIT {
       guest.shell("lvchange -an vg/origin");
       for (var name : List.of("blank", "swap", "origin")) {
         var extended =
-            guest.apply(new Change.ExtendVolume(guest.uuid(name), 80 * MIB, WithFileSystem.LEAVE));
+            guest.apply(new Change.ExtendVolume(guest.uuid(name), 80 * MIB, FileSystemResize.LEAVE));
         assertThat(extended.result()).as(name).isEqualTo(Result.DONE);
         assertThat(guest.mib(name)).isEqualTo(80);
       }
       assertThatThrownBy(() ->
               guest.apply(new Change.CreateVolume(guest.group(), "large", 4000 * MIB, none())))
-          .isInstanceOf(StorageFailure.OutOfSpace.class);
+          .isInstanceOf(StorageSystemException.OutOfSpace.class);
     }
   }
 
   private static void refused(LvmGuest guest, String name, long mib, String why) {
     assertThatThrownBy(() ->
-            guest.apply(new Change.ExtendVolume(guest.uuid(name), mib * MIB, WithFileSystem.GROW)))
+            guest.apply(new Change.ExtendVolume(guest.uuid(name), mib * MIB, FileSystemResize.GROW)))
         .isInstanceOf(Refused.class)
         .hasMessageContaining(why);
   }

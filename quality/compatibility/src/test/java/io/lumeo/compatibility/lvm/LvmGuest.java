@@ -10,11 +10,11 @@ import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.reports.doctor.Doctor;
 import io.lumeo.reports.doctor.Examination;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.KernelRig;
 import java.io.IOException;
@@ -152,17 +152,17 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// What the doctor says of it now.
-  Examination examine() throws StorageFailure {
-    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
-    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+  Examination examine() throws StorageSystemException {
+    var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+    var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return Doctor.examine(diagnosis, advisor, Rules.defaults());
   }
 
-  public Outcome apply(Change change) throws StorageFailure {
+  public PlanOutcome apply(Change change) throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  Volume volume(String name) throws StorageFailure {
+  Volume volume(String name) throws StorageSystemException {
     return system
         .inventory()
         .volume("vg/" + name)

@@ -7,8 +7,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -38,7 +38,7 @@ class LvmInspectionIT {
   @TempDir Path directory;
 
   @Test
-  void snapshotsAreCheckedAndFilesComeOutOfThem() throws IOException, StorageFailure {
+  void snapshotsAreCheckedAndFilesComeOutOfThem() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 2000)) {
       guest.shell(
           """
@@ -87,11 +87,11 @@ class LvmInspectionIT {
       for (var name : ALL) {
         var out = Files.createDirectory(directory.resolve(name));
         var found = guest.system.inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
-        assertThat(found.findings().stream().filter(finding -> !finding.passed()))
+        assertThat(found.checks().stream().filter(finding -> !finding.passed()))
             .as(name + ": " + found)
-            .extracting(Finding::check)
+            .extracting(CheckOutcome::check)
             .containsExactly("find etc/escape");
-        assertThat(found.findings().getFirst().passed()).isTrue();
+        assertThat(found.checks().getFirst().passed()).isTrue();
         assertThat(Files.readString(out.resolve("sentinel"))).isEqualTo("was here\n");
         assertThat(Files.readString(out.resolve(HOSTILE))).isEqualTo("was here\n");
       }
@@ -100,7 +100,7 @@ class LvmInspectionIT {
       assertThat(guest.output("wc -l < /proc/mounts")).isEqualTo(mounts);
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("verify");
       assertThat(guest.output("ls -A /run/lumeo/inspect")).isEmpty();
-      assertThat(guest.system.unfinished()).isEmpty();
+      assertThat(guest.system.unfinishedPlans()).isEmpty();
       guest.shell("test ! -e pwned; test ! -e /pwned");
       guest.expectWritten(ALL.toArray(String[]::new));
     }
@@ -122,7 +122,7 @@ class LvmInspectionIT {
   }
 
   /// A GPT in a classic snapshot; in a thin one an MBR, with a mounted XFS in a logical partition.
-  private void partitionsAreLookedInto(LvmGuest guest) throws IOException, StorageFailure {
+  private void partitionsAreLookedInto(LvmGuest guest) throws IOException, StorageSystemException {
     guest.rig.loadLoop();
     guest.shell(
         """

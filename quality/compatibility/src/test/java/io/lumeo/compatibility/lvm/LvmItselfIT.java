@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.rig.LvmTools;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ class LvmItselfIT {
   }
 
   @Test
-  void aStoreIsExtendedNoFurtherThanItCanBeUsed() throws StorageFailure {
+  void aStoreIsExtendedNoFurtherThanItCanBeUsed() throws StorageSystemException {
     guest.shell("lvextend -q -L +9000M vg/snap");
     assertThat(guest.mib("snap")).isEqualTo(24);
 
@@ -94,7 +94,7 @@ class LvmItselfIT {
 
   /// Kernels from 6.8 on count how often it is frozen; for older ones see [LvmSnapshotsIT].
   @Test
-  void aSnapshotOfAFrozenFileSystemLeavesItFrozen() throws StorageFailure {
+  void aSnapshotOfAFrozenFileSystemLeavesItFrozen() throws StorageSystemException {
     guest.shell("lvcreate -q -y -L 20M -n cold vg");
     guest.mountNew("ext4", "cold");
     guest.shell("fsfreeze --freeze /mnt/cold");
@@ -153,7 +153,7 @@ class LvmItselfIT {
   }
 
   @Test
-  void moreDataThanItsMetadataDoForTakeMoreOfThemAndThatIsForetold() throws StorageFailure {
+  void moreDataThanItsMetadataDoForTakeMoreOfThemAndThatIsForetold() throws StorageSystemException {
     guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 4M -c 64k vg/large-pool");
     var more = guest.system.plan(new Change.ExtendPoolData(guest.uuid("large-pool"), 5L << 30));
     long foretold =
@@ -172,9 +172,9 @@ class LvmItselfIT {
   void whatIsToLieInOnePieceIsNotExtendedOverAnother() {
     guest.shell("lvcreate -q -y -Cy -l 1 -n piece vg; lvcreate -q -y -l 1 -n next vg");
     var extend =
-        new Change.ExtendVolume(guest.uuid("piece"), 8 * LvmGuest.MIB, WithFileSystem.LEAVE);
+        new Change.ExtendVolume(guest.uuid("piece"), 8 * LvmGuest.MIB, FileSystemResize.LEAVE);
     assertThatThrownBy(() -> guest.system.plan(extend))
-        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
         .hasMessageContaining("vg/piece must be contiguous");
     assertThat(guest.byHand("lvextend -l 2 vg/piece").expectExit(5).stderr())
         .contains("Insufficient suitable contiguous allocatable extents");
@@ -231,7 +231,7 @@ class LvmItselfIT {
   }
 
   @Test
-  void aVolumeOfTwoSegmentsHasTwoRowsAndIsOneVolume() throws StorageFailure {
+  void aVolumeOfTwoSegmentsHasTwoRowsAndIsOneVolume() throws StorageSystemException {
     guest.shell(
         """
         lvcreate -q -y -l 1 -n two-parts vg

@@ -5,12 +5,12 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Change.WithFileSystem;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.rig.LvmTools;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,24 +60,24 @@ class LvmOfDebian13IT {
               Change.SetPoolOptions.class,
               Change.SendPoolMessage.class));
       assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());
-      assertThat(guest.system.unfinished()).isEmpty();
+      assertThat(guest.system.unfinishedPlans()).isEmpty();
     }
   }
 
-  private void make(Change change) throws StorageFailure {
+  private void make(Change change) throws StorageSystemException {
     make(change, Result.DONE);
   }
 
-  private void make(Change change, Result result) throws StorageFailure {
+  private void make(Change change, Result result) throws StorageSystemException {
     assertThat(guest.apply(change).result()).as(change.toString()).isEqualTo(result);
     made.add(change.getClass());
   }
 
-  private void growAndMergeClassic() throws StorageFailure {
+  private void growAndMergeClassic() throws StorageSystemException {
     make(new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1))));
     make(new Change.CreateVolume(guest.group(), "files", 304 * MIB, none()));
     guest.mountNew("xfs", "files");
-    make(new Change.ExtendVolume(guest.uuid("files"), 321 * MIB, WithFileSystem.GROW));
+    make(new Change.ExtendVolume(guest.uuid("files"), 321 * MIB, FileSystemResize.GROW));
     assertThat(guest.mib("files")).isEqualTo(324);
     make(new Change.CreateVolume(guest.group(), "data", 180 * MIB, none()));
     guest.mountNew("ext4", "data");
@@ -96,7 +96,7 @@ class LvmOfDebian13IT {
     guest.shell("umount /mnt/data");
   }
 
-  private void makePools() throws StorageFailure {
+  private void makePools() throws StorageSystemException {
     guest.shell(
         """
         mkdir -p /run/lvm-system/profile
@@ -116,8 +116,8 @@ class LvmOfDebian13IT {
     make(new Change.SetErrorIfNoSpace(guest.uuid("pool"), true));
     assertThat(guest.output("lvs --noheadings -o discards vg/pool")).isEqualTo("nopassdown");
     make(
-        new Change.SetSelfExtension(
-            guest.uuid("pool"), new SelfExtension(80, 20, true, 600 * MIB)));
+        new Change.SetAutoExtend(
+            guest.uuid("pool"), new AutoExtendRule(80, 20, true, 600 * MIB)));
     assertThat(guest.output("lvs --noheadings -o lv_profile,seg_monitor vg/pool").strip())
         .matches("lumeo-80-20 +monitored");
   }
@@ -135,7 +135,7 @@ class LvmOfDebian13IT {
         none());
   }
 
-  private void snapshotThin() throws StorageFailure {
+  private void snapshotThin() throws StorageSystemException {
     make(new Change.CreateVolume(guest.uuid("pool"), "thin", 304 * MIB, none()));
     guest.mountNew("xfs", "thin");
     guest.shell("echo here >/mnt/thin/file; sync");
@@ -148,7 +148,7 @@ class LvmOfDebian13IT {
     guest.shell("grep here /mnt/thin/file; test ! -e /mnt/thin/later; umount /mnt/thin");
   }
 
-  private void removeAndBringBack() throws StorageFailure {
+  private void removeAndBringBack() throws StorageSystemException {
     var clone = guest.uuid("clone");
     make(new Change.Rename(clone, "renamed"));
     make(new Change.SetTags(clone, new TreeSet<>(List.of("a=b")), none()));
@@ -164,7 +164,7 @@ class LvmOfDebian13IT {
     make(new Change.Delete(guest.uuid("brief")));
   }
 
-  private void beginAndCompleteACopy() throws StorageFailure {
+  private void beginAndCompleteACopy() throws StorageSystemException {
     make(
         new Change.BeginCopy(
             guest.uuid("pool"), "copy", 40 * MIB, null, "s", "o", Instant.EPOCH, none()));
@@ -172,7 +172,7 @@ class LvmOfDebian13IT {
     make(new Change.CompleteCopy(guest.uuid("copy")));
   }
 
-  private void lockAndUnlock() throws StorageFailure {
+  private void lockAndUnlock() throws StorageSystemException {
     guest.rig.loadEncryption();
     guest.shell("echo key >/run/key");
     var create =
@@ -190,7 +190,7 @@ class LvmOfDebian13IT {
 
     guest.shell("vgcreate -q other %s", guest.rig.disk(2));
     var group = guest.output("vgs --noheadings -o vg_uuid other");
-    make(new Change.Maintain(group, Change.Maintenance.METADATA));
+    make(new Change.Maintain(group, Change.MaintenanceTask.METADATA));
     make(new Change.CreateVolume(group, "lost", 40 * MIB, none()));
     guest.shell(
         """

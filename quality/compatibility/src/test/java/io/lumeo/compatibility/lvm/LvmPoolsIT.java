@@ -5,11 +5,11 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ class LvmPoolsIT {
   @TempDir Path directory;
 
   @Test
-  void poolsAreMadeFilledExtendedAndTrimmed() throws IOException, StorageFailure {
+  void poolsAreMadeFilledExtendedAndTrimmed() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600, 400, 300)) {
       var devices =
           new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1), guest.rig.disk(2)));
@@ -104,14 +104,14 @@ class LvmPoolsIT {
     }
   }
 
-  private static void expectOutOfSpace(LvmGuest guest) throws StorageFailure {
+  private static void expectOutOfSpace(LvmGuest guest) throws StorageSystemException {
     assertThat(guest.system.inventory().pool(guest.uuid("pool")).orElseThrow().health().state())
-        .isEqualTo(Health.State.OUT_OF_SPACE);
+        .isEqualTo(HealthStatus.State.OUT_OF_SPACE);
   }
 
   /// Whoever writes to a pool that queues when it is full waits until it is extended, and sees no
   /// error.
-  private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest) throws StorageFailure {
+  private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest) throws StorageSystemException {
     guest.shell(
         """
         lvchange --errorwhenfull n vg/pool
@@ -159,7 +159,7 @@ class LvmPoolsIT {
   }
 
   @Test
-  void whatIsRemovedComesBackAndOnlyWhatLumeoMadeGoes() throws IOException, StorageFailure {
+  void whatIsRemovedComesBackAndOnlyWhatLumeoMadeGoes() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -y -L 20M -n foreign vg");
       guest.apply(
@@ -171,7 +171,7 @@ class LvmPoolsIT {
       assertThatThrownBy(() -> guest.apply(new Change.Trash(guest.uuid("foreign"), Duration.ZERO)))
           .isInstanceOf(Refused.class);
       assertThatThrownBy(() -> guest.apply(new Change.Trash(uuid, Duration.ZERO)))
-          .isInstanceOf(StorageFailure.Busy.class);
+          .isInstanceOf(StorageSystemException.Busy.class);
       guest.shell("umount /mnt/mine");
       guest.apply(new Change.Trash(uuid, Duration.ofDays(7)));
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).contains("lumeo-trash-");

@@ -10,12 +10,12 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class LvmRollbackIT {
   @TempDir Path directory;
 
   @Test
-  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins() throws IOException, StorageFailure {
+  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 200)) {
       guest.shell("lvcreate -q -T -L 64M -V 8M -n data vg/pool; lvchange --addtag mine vg/data");
       var data = guest.uuid("data");
@@ -50,7 +50,7 @@ class LvmRollbackIT {
       rollBack(guest, new Change.RollBack(data, guest.uuid("merged"), false, null), "new", 12);
       write(guest, "end");
 
-      assertThat(guest.system.outline().snapshotsOf(data))
+      assertThat(guest.system.basicInventory().snapshotsOf(data))
           .extracting(Volume::uuid)
           .containsExactlyInAnyOrder(s1, s2);
       assertThat(guest.system.volumeDevices(guest.rig.commands())).containsValue(data);
@@ -63,10 +63,10 @@ class LvmRollbackIT {
   }
 
   private static void rollBack(LvmGuest guest, Change.RollBack change, String text, long mib)
-      throws StorageFailure {
+      throws StorageSystemException {
     guest.apply(change);
     assertThat(guest.output("head -c 3 /dev/vg/data")).isEqualTo(text);
-    var volume = guest.system.outline().volume("vg/data").orElseThrow();
+    var volume = guest.system.basicInventory().volume("vg/data").orElseThrow();
     assertThat(volume)
         .returns(change.volume(), Volume::uuid)
         .returns(Volume.Kind.THIN, Volume::kind)
@@ -76,7 +76,7 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure() throws IOException, StorageFailure {
+  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 200, 40)) {
       guest.shell(
           """
@@ -86,7 +86,7 @@ class LvmRollbackIT {
           lvresize -f -L 12M vg/cut
           """);
       var toCut = new Change.RollBack(guest.uuid("data"), guest.uuid("cut"), false, null);
-      assertThat(guest.volume("cut").health().state()).isEqualTo(Health.State.INVALID);
+      assertThat(guest.volume("cut").health().state()).isEqualTo(HealthStatus.State.INVALID);
       assertThatThrownBy(() -> guest.apply(toCut))
           .isInstanceOf(Refused.class)
           .hasMessageContaining("content is permanently lost");
@@ -112,7 +112,7 @@ class LvmRollbackIT {
           dmsetup resume disk
           """,
           guest.rig.disk(1));
-      var seen = guest.system.outline();
+      var seen = guest.system.basicInventory();
       var failing =
           new Change.RollBack(
               seen.volume("worn/origin").orElseThrow().uuid(),
@@ -120,15 +120,15 @@ class LvmRollbackIT {
               false,
               "safety");
       assertThatThrownBy(() -> guest.apply(failing))
-          .isInstanceOf(StorageFailure.CommandFailed.class)
+          .isInstanceOf(StorageSystemException.CommandFailed.class)
           .hasMessageContaining("the merge of snap failed");
-      assertThat(guest.system.outline().volume("worn/safety")).isPresent();
-      assertThat(guest.system.unfinished()).isEmpty();
+      assertThat(guest.system.basicInventory().volume("worn/safety")).isPresent();
+      assertThat(guest.system.unfinishedPlans()).isEmpty();
     }
   }
 
   @Test
-  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException, StorageFailure {
+  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.shell(
           """
@@ -157,9 +157,9 @@ class LvmRollbackIT {
           new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
       for (var name : List.of("one", "two")) {
         var request =
-            new CopyRequest(
+            new SnapshotCopyRequest(
                 guest.uuid(name), guest.uuid("rescue"), name + "-copy", none(), "rescue");
-        assertThat(copier.copy(request, ProgressMonitor.none()).carriedBytes()).isEqualTo(64 << 10);
+        assertThat(copier.copy(request, ProgressMonitor.none()).transferredBytes()).isEqualTo(64 << 10);
         guest.shell(
             "lvchange -ay -K vg/%1$s vg/%1$s-copy; cmp /dev/vg/%1$s /dev/vg/%1$s-copy", name);
       }
@@ -169,7 +169,7 @@ class LvmRollbackIT {
 
   @Test
   void aPoolThatTurnsReadOnlyAfterTheLastCheckFailsTheRollback()
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 100)) {
       guest.shell(
           """
@@ -197,7 +197,7 @@ class LvmRollbackIT {
 
       assertThatThrownBy(() ->
               guest.apply(new Change.RollBack(guest.uuid("data"), guest.uuid("old"), false, null)))
-          .isInstanceOf(StorageFailure.CommandFailed.class)
+          .isInstanceOf(StorageSystemException.CommandFailed.class)
           .hasMessageContaining("transaction ids differ");
     }
   }

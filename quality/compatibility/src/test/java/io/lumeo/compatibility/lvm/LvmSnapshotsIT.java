@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.FileSystemFreeze;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class LvmSnapshotsIT {
   @TempDir Path directory;
 
   @Test
-  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged() throws IOException, StorageFailure {
+  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1800)) {
       guest.shell(
           """
@@ -57,7 +57,7 @@ class LvmSnapshotsIT {
       // One that is too small for what is written meanwhile.
       guest.apply(snapshot(guest, "data", "small", new StoreSize.Bytes(4 * MIB)));
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=12 conv=fsync");
-      assertThat(guest.volume("small").health().state()).isEqualTo(Health.State.INVALID);
+      assertThat(guest.volume("small").health().state()).isEqualTo(HealthStatus.State.INVALID);
       assertThatThrownBy(
               () -> guest.apply(new Change.ExtendSnapshotStore(guest.uuid("small"), 20 * MIB)))
           .isInstanceOf(Refused.class)
@@ -78,7 +78,7 @@ class LvmSnapshotsIT {
       expectDelayed(
           guest, new Change.RollBack(guest.uuid("files"), guest.uuid("week"), false, null));
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
-          .isInstanceOf(StorageFailure.Busy.class);
+          .isInstanceOf(StorageSystemException.Busy.class);
       // As slow as those of large volumes are.
       guest.shell("echo 10 >/sys/module/dm_snapshot/parameters/snapshot_copy_throttle");
       guest.expectWritten("data", "files");
@@ -104,7 +104,7 @@ class LvmSnapshotsIT {
     }
   }
 
-  private static void expectDelayed(LvmGuest guest, Change.RollBack change) throws StorageFailure {
+  private static void expectDelayed(LvmGuest guest, Change.RollBack change) throws StorageSystemException {
     var rolled = guest.apply(change);
     assertThat(rolled.result()).isEqualTo(Result.DELAYED);
     assertThat(rolled.pending()).hasSize(1);
@@ -115,7 +115,7 @@ class LvmSnapshotsIT {
     return new Change.CreateSnapshot(guest.uuid(origin), name, size, true, false, none());
   }
 
-  private static void remove(LvmGuest guest, String name) throws StorageFailure {
+  private static void remove(LvmGuest guest, String name) throws StorageSystemException {
     var uuid = guest.uuid(name);
     guest.apply(new Change.Trash(uuid, Duration.ZERO));
     guest.apply(new Change.Purge(uuid));
@@ -123,7 +123,7 @@ class LvmSnapshotsIT {
   }
 
   /// What was overwritten since is the snapshot's alone. The metadata that tell it are let go of.
-  private static void expectItsSpaceIsKnown(LvmGuest guest) throws StorageFailure {
+  private static void expectItsSpaceIsKnown(LvmGuest guest) throws StorageSystemException {
     guest.shell("dd if=/dev/urandom of=/mnt/data/kept bs=1M count=4 conv=notrunc,fsync");
     var pool = guest.system.inventory().pool("pool").orElseThrow();
     var two = guest.uuid("two");
@@ -132,14 +132,14 @@ class LvmSnapshotsIT {
         .filteredOn(space -> space.snapshot().equals(two))
         .singleElement()
         .satisfies(space -> {
-          assertThat(space.endingBytes()).isBetween(4 * MIB, 100 * MIB);
-          assertThat(space.uniqueBytes()).isBetween(4 * MIB, space.endingBytes());
+          assertThat(space.oldestFirstBytes()).isBetween(4 * MIB, 100 * MIB);
+          assertThat(space.uniqueBytes()).isBetween(4 * MIB, space.oldestFirstBytes());
         });
     assertThat(guest.output("dmsetup status vg-pool-tpool")).contains(" - rw ");
   }
 
   @Test
-  void thinSnapshotsAreTakenClonedMergedAndKept() throws IOException, StorageFailure {
+  void thinSnapshotsAreTakenClonedMergedAndKept() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1600)) {
       guest.shell(
           """
@@ -177,7 +177,7 @@ class LvmSnapshotsIT {
       assertThat(guest.volume("one").uuid()).isEqualTo(one);
       guest.expectWritten("data");
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
-          .isInstanceOf(StorageFailure.Busy.class);
+          .isInstanceOf(StorageSystemException.Busy.class);
       guest.shell("umount /mnt/data");
       assertThat(guest.apply(new Change.Activate(guest.uuid("data"), true)).result())
           .isEqualTo(Result.DONE);
@@ -205,7 +205,7 @@ class LvmSnapshotsIT {
 
   @Test
   void aPoolAboveItsThresholdOrShortOfMetadataTakesNoSnapshotAndThatIsForeseen()
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
@@ -216,7 +216,7 @@ class LvmSnapshotsIT {
       guest.mountNew("ext4", "data");
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=75 conv=fsync; sync");
       guest.apply(
-          new Change.SetSelfExtension(
+          new Change.SetAutoExtend(
               guest.uuid("pool"), null)); // at no fill, whatever the host's settings say
       guest.apply(snapshot(guest, "data", "allowed", null));
       guest.shell("lvcreate -q -s -n allowed-too vg/data");
@@ -259,7 +259,7 @@ class LvmSnapshotsIT {
     assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("refused");
   }
 
-  private static void keepsItsReserve(LvmGuest guest) throws StorageFailure {
+  private static void keepsItsReserve(LvmGuest guest) throws StorageSystemException {
     var careful = guest.keeping(10);
     var pool = guest.uuid("pool");
     long free = Long.parseLong(guest.output("vgs --noheadings -o vg_free_count vg"));
@@ -272,7 +272,7 @@ class LvmSnapshotsIT {
         .hasMessageContaining("at least 4 MiB");
   }
 
-  private static void isLeftAloneWhileItIsSuspended(LvmGuest guest) throws StorageFailure {
+  private static void isLeftAloneWhileItIsSuspended(LvmGuest guest) throws StorageSystemException {
     guest.shell("dmsetup suspend vg-data");
     assertThat(guest.volume("data").sizeBytes()).isEqualTo(200 * MIB);
     assertThatThrownBy(() -> guest.apply(snapshot(guest, "data", "refused", null)))
@@ -282,7 +282,7 @@ class LvmSnapshotsIT {
   }
 
   @Test
-  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageFailure {
+  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.rig.loadEncryption();
       guest.rig.loadLoop();
@@ -336,7 +336,7 @@ class LvmSnapshotsIT {
   /// hand that leaves a device behind that keeps the group from being deactivated.
   @Test
   void aFrozenFileSystemIsBusyForDebian12sKernelAndNothingIsLeftOfTheAttempt()
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.bootDebian12(directory, 100)) {
       guest.shell(
           """
@@ -349,7 +349,7 @@ class LvmSnapshotsIT {
           directory);
       assertThatThrownBy(
               () -> guest.apply(snapshot(guest, "cold", "no", new StoreSize.OfOrigin(20))))
-          .isInstanceOf(StorageFailure.Busy.class)
+          .isInstanceOf(StorageSystemException.Busy.class)
           .hasMessageContaining("thaw it (fsfreeze --unfreeze)");
       guest.shell(
           """

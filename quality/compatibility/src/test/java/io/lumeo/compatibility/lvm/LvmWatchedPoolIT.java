@@ -4,11 +4,11 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
@@ -22,7 +22,7 @@ class LvmWatchedPoolIT {
   @TempDir Path directory;
 
   @Test
-  void lvmExtendsAPoolByTheProfileThatItWasGiven() throws IOException, StorageFailure {
+  void lvmExtendsAPoolByTheProfileThatItWasGiven() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1000)) {
       guest.rig.letDmeventdWatch();
       guest.shell(
@@ -32,12 +32,12 @@ class LvmWatchedPoolIT {
           """);
       guest.mountNew("ext4", "data");
       guest.apply(
-          new Change.SetSelfExtension(
-              guest.uuid("pool"), new SelfExtension(70, 20, true, 400 * MIB)));
-      var rule = guest.system.inventory().pool(guest.uuid("pool")).orElseThrow().selfExtension();
+          new Change.SetAutoExtend(
+              guest.uuid("pool"), new AutoExtendRule(70, 20, true, 400 * MIB)));
+      var rule = guest.system.inventory().pool(guest.uuid("pool")).orElseThrow().autoExtend();
       assertThat(rule).isNotNull();
       assertThat(rule.thresholdPercent()).isEqualTo(70);
-      assertThat(rule.watched()).isTrue();
+      assertThat(rule.monitored()).isTrue();
       guest.shell(
           """
           dd if=/dev/urandom of=/mnt/data/much bs=1M count=130 conv=fsync
@@ -54,7 +54,7 @@ class LvmWatchedPoolIT {
   }
 
   @Test
-  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice() throws IOException, StorageFailure {
+  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 8M -V 100M -n data vg/pool");
       guest.mountNew("ext4", "data");

@@ -7,7 +7,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.compatibility.OperationsSuite;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   @Test
-  void aGroupGetsDevicesAndAPoolTreatsDiscardsAsItIsTold() throws StorageFailure {
+  void aGroupGetsDevicesAndAPoolTreatsDiscardsAsItIsTold() throws StorageSystemException {
     var device = guest.rig.disk(1);
     guest.apply(new Change.AddDevices(guest.group(), List.of(device)));
     assertThat(guest.output("pvs --noheadings -o vg_name %s", device)).isEqualTo("vg");
@@ -57,7 +57,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
     expectACutPlanIsFoundAndFinished(((Host) place()).dyingHalfway());
   }
 

@@ -1,13 +1,13 @@
 package io.lumeo.compatibility.lvm;
 
-import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
-import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
-import static io.lumeo.storage.content.Inspection.Verdict.PASSED;
+import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.InspectionReport.Verdict.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.storage.content.Inspection;
-import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.testing.Tool;
 import java.nio.file.Path;
@@ -53,10 +53,10 @@ public final class PartitionedDisk {
   }
 
   /// What must come of that [#request].
-  public static void expect(Inspection found, Path out) {
-    assertThat(found.findings())
+  public static void expect(InspectionReport found, Path out) {
+    assertThat(found.checks())
         .as(found.toString())
-        .extracting(Finding::check, Finding::verdict)
+        .extracting(CheckOutcome::check, CheckOutcome::verdict)
         .containsExactly(
             tuple("partition 1: check the file system", NOT_VERIFIABLE),
             tuple("partition 2: check the file system", PASSED),

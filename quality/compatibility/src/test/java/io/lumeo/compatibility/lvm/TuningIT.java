@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.KernelRig;
 import io.lumeo.tuning.Effort;
@@ -42,7 +42,7 @@ class TuningIT {
   @TempDir Path directory;
 
   @Test
-  void chunkSizesAreCompared() throws IOException, StorageFailure {
+  void chunkSizesAreCompared() throws IOException, StorageSystemException {
     var chunks =
         study(
             (tuner, _) -> tuner.chunkSize(new Place.Group("vg"), CHUNKS, EFFORT),
@@ -57,7 +57,7 @@ class TuningIT {
 
   @Test
   @Nightly
-  void theCostOfSnapshotsIsMeasured() throws IOException, StorageFailure {
+  void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
     var snapshots =
         study(
             (tuner, _) -> tuner.snapshotCost(new Place.Group("vg"), EFFORT),
@@ -69,7 +69,7 @@ class TuningIT {
 
   @Test
   @Nightly
-  void layoutsAreCompared() throws IOException, StorageFailure {
+  void layoutsAreCompared() throws IOException, StorageSystemException {
     Measurement onOwnDevices =
         (tuner, rig) -> {
           rig.loadRaid();
@@ -83,12 +83,12 @@ class TuningIT {
   }
 
   private interface Measurement {
-    Study take(Tuner tuner, KernelRig rig) throws IOException, StorageFailure;
+    Study take(Tuner tuner, KernelRig rig) throws IOException, StorageSystemException;
   }
 
   /// Runs a study, which must keep its results and leave the host as it was.
   private Study study(Measurement measurement, String name, Function<Study, String> table)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     int scale = REWRITE ? 2 : 1;
     try (var guest = LvmGuest.boot(directory, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
         var database = Database.open(directory.resolve("state.db"))) {
@@ -126,7 +126,7 @@ class TuningIT {
 
   /// What is left of a study that was killed is found by its tags.
   @Test
-  void whatAKilledStudyLeftIsRemoved() throws IOException, StorageFailure {
+  void whatAKilledStudyLeftIsRemoved() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300, 100);
         var database = Database.open(directory.resolve("state.db"))) {
       guest.shell(

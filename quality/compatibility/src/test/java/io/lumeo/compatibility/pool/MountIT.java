@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.service.client.DirectoryPool;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.Launcher;
@@ -58,7 +58,7 @@ class MountIT {
   }
 
   @AfterEach
-  void leaveNothing() throws IOException, StorageFailure {
+  void leaveNothing() throws IOException, StorageSystemException {
     lumeo.umountAll();
     var pool =
         new DirectoryPool(

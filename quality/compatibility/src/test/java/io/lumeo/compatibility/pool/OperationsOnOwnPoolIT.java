@@ -7,7 +7,7 @@ import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -43,7 +43,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
@@ -107,7 +107,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws IOException, StorageFailure {
+    public boolean holds(String uuid, String name) throws IOException, StorageSystemException {
       var volume = system().inventory().volume(uuid).orElseThrow();
       try (var device = volumes.open(volume.name())) {
         var one = MemorySegment.ofArray(new byte[1]);

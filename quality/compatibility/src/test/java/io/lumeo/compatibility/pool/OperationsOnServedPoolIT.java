@@ -10,7 +10,7 @@ import io.lumeo.compatibility.lvm.PartitionedDisk;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.local.ServedVolumes;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Tool;
@@ -97,7 +97,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws StorageFailure {
+    public boolean holds(String uuid, String name) throws StorageSystemException {
       var volume = system().inventory().volume(uuid).orElseThrow();
       lumeo.mount(volume.name(), points.resolve("look"));
       try {

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.util.regex.Pattern;
 
 /// A location in a bucket: `s3://BUCKET[/PREFIX]`.
@@ -8,11 +8,11 @@ import java.util.regex.Pattern;
 /// @param prefix empty, or ending with a slash
 public record BucketUrl(String bucket, String prefix) {
   private static final String SCHEME = "s3://";
-  private static final Pattern FORM =
+  private static final Pattern PATTERN =
       Pattern.compile("s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:/\\w[\\w.=+-]*){0,32})/?");
 
   /// Whether the text starts with `s3://`.
-  public static boolean isMeant(String text) {
+  public static boolean hasScheme(String text) {
     return text.startsWith(SCHEME);
   }
 
@@ -21,7 +21,7 @@ public record BucketUrl(String bucket, String prefix) {
   /// @throws InvalidArgument if it is malformed; the message omits the text, which may contain a
   ///     secret
   public static BucketUrl parse(String text) throws InvalidArgument {
-    var parts = FORM.matcher(text);
+    var parts = PATTERN.matcher(text);
     if (!parts.matches()) {
       throw new InvalidArgument(
           "invalid bucket URL: expected s3://BUCKET/PREFIX, where BUCKET has 3 to 63"

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -12,28 +12,28 @@ public interface ObjectStore {
   /// An object in a listing.
   ///
   /// @param modifiedAt by the store's clock
-  record Listed(String key, long sizeBytes, Instant modifiedAt) {}
+  record ObjectSummary(String key, long sizeBytes, Instant modifiedAt) {}
 
   /// The display name: `s3://backups/host1`.
   String name();
 
   /// Stores an object, replacing any with that key.
   ///
-  /// @throws StorageFailure if the store is unreachable or rejects the request
-  void put(String key, byte[] content) throws StorageFailure;
+  /// @throws StorageSystemException if the store is unreachable or rejects the request
+  void put(String key, byte[] content) throws StorageSystemException;
 
   /// The content of an object; empty if there is none.
   ///
-  /// @throws StorageFailure.Damaged if it is larger than `maxBytes`
-  Optional<byte[]> get(String key, int maxBytes) throws StorageFailure;
+  /// @throws StorageSystemException.Damaged if it is larger than `maxBytes`
+  Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException;
 
   /// All objects whose keys begin with `prefix`.
   ///
-  /// @throws StorageFailure if the request fails or the listing is incomplete
-  List<Listed> list(String prefix) throws StorageFailure;
+  /// @throws StorageSystemException if the request fails or the listing is incomplete
+  List<ObjectSummary> list(String prefix) throws StorageSystemException;
 
   /// Deletes an object if it exists.
   ///
-  /// @throws StorageFailure if the store is unreachable or rejects the request
-  void delete(String key) throws StorageFailure;
+  /// @throws StorageSystemException if the store is unreachable or rejects the request
+  void delete(String key) throws StorageSystemException;
 }

@@ -21,26 +21,26 @@ public record ChangedExtent(long offset, long lengthBytes, Kind kind) {
   }
 
   /// The extents of a delta, in ascending order.
-  public static List<ChangedExtent> of(Delta delta) {
+  public static List<ChangedExtent> of(SnapshotDelta delta) {
     return Stream.concat(of(delta.written(), Kind.WRITTEN), of(delta.emptied(), Kind.EMPTIED))
         .sorted(Comparator.comparingLong(ChangedExtent::offset))
         .toList();
   }
 
-  private static Stream<ChangedExtent> of(List<Extent> extents, Kind kind) {
+  private static Stream<ChangedExtent> of(List<VolumeRange> extents, Kind kind) {
     return extents.stream()
         .map(extent -> new ChangedExtent(extent.offset(), extent.lengthBytes(), kind));
   }
 
-  /// The reverse of [#of(Delta)].
-  public static Delta delta(List<ChangedExtent> changes) {
-    return new Delta(extents(changes, Kind.WRITTEN), extents(changes, Kind.EMPTIED));
+  /// The reverse of [#of(SnapshotDelta)].
+  public static SnapshotDelta delta(List<ChangedExtent> changes) {
+    return new SnapshotDelta(extents(changes, Kind.WRITTEN), extents(changes, Kind.EMPTIED));
   }
 
-  private static List<Extent> extents(List<ChangedExtent> changes, Kind kind) {
+  private static List<VolumeRange> extents(List<ChangedExtent> changes, Kind kind) {
     return changes.stream()
         .filter(change -> change.kind() == kind)
-        .map(change -> new Extent(change.offset(), change.lengthBytes()))
+        .map(change -> new VolumeRange(change.offset(), change.lengthBytes()))
         .toList();
   }
 }

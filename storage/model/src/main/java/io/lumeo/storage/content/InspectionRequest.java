@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -31,7 +31,7 @@ public record InspectionRequest(
     @Nullable Path downloadTo,
     @Nullable Integer sectorBytes) {
   /// A guest controls its file sizes, and must not be able to fill the local disk.
-  public static final long LARGEST_DOWNLOAD_BYTES = 256L << 20;
+  public static final long MAX_DOWNLOAD_BYTES = 256L << 20;
 
   /// A request without a download.
   public InspectionRequest(
@@ -56,7 +56,7 @@ public record InspectionRequest(
     this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, downloadTo, null);
   }
 
-  /// A copy with the [sector size][OwnTags#sectorSize] that the snapshot's tags record.
+  /// A copy with the [sector size][VolumeTags#sectorSize] that the snapshot's tags record.
   public InspectionRequest withSectorSizeIn(Collection<String> tags) {
     return new InspectionRequest(
         snapshot,
@@ -66,6 +66,6 @@ public record InspectionRequest(
         copyOut,
         copyTo,
         downloadTo,
-        OwnTags.sectorSizeIn(tags).orElse(null));
+        VolumeTags.sectorSizeIn(tags).orElse(null));
   }
 }

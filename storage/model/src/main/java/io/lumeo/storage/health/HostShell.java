@@ -12,7 +12,7 @@ public record HostShell(String destination, boolean sudo) {
   public static final HostShell LOCAL = new HostShell("", false);
 
   /// Wraps a command line, which may be a pipeline, in `ssh` and `sudo` as needed.
-  public String line(String command) {
+  public String wrap(String command) {
     if (destination.isEmpty()) {
       return command;
     }

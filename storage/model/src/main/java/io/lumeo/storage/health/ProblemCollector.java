@@ -15,7 +15,7 @@ import java.util.List;
 public final class ProblemCollector {
   private final Inventory inventory;
   private final List<Problem> problems = new ArrayList<>();
-  private final List<CheckResult.Exemption> exemptions = new ArrayList<>();
+  private final List<HealthCheckResult.Exemption> exemptions = new ArrayList<>();
 
   public ProblemCollector(Inventory inventory) {
     this.inventory = inventory;
@@ -57,14 +57,14 @@ public final class ProblemCollector {
     problems.add(problem);
   }
 
-  /// Adds an [exemption][CheckResult.Exemption].
-  public void ruleOut(ProblemCode code, String uuid) {
-    exemptions.add(new CheckResult.Exemption(code, uuid));
+  /// Adds an [exemption][HealthCheckResult.Exemption].
+  public void exempt(ProblemCode code, String uuid) {
+    exemptions.add(new HealthCheckResult.Exemption(code, uuid));
   }
 
   /// Everything collected, in order.
-  public CheckResult result() {
-    return new CheckResult(inventory, problems, exemptions);
+  public HealthCheckResult result() {
+    return new HealthCheckResult(inventory, problems, exemptions);
   }
 
   private static Problem problem(

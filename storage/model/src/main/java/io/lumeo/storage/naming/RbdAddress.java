@@ -31,29 +31,29 @@ public record RbdAddress(
     }
     var options = new TreeMap<String, String>();
     for (var option = OPTION.matcher(address.substring(name.end())); option.find(); ) {
-      options.put(option.group(1), unescaped(option.group(2)));
+      options.put(option.group(1), unescape(option.group(2)));
     }
-    var snapshot = name.group(2) == null ? null : unescaped(name.group(2));
-    return Optional.of(new RbdAddress(unescaped(name.group(1)), snapshot, options));
+    var snapshot = name.group(2) == null ? null : unescape(name.group(2));
+    return Optional.of(new RbdAddress(unescape(name.group(1)), snapshot, options));
   }
 
   @Override
   public String toString() {
-    var text = new StringBuilder("rbd:").append(escaped(image));
+    var text = new StringBuilder("rbd:").append(escape(image));
     if (snapshot != null) {
-      text.append('@').append(escaped(snapshot));
+      text.append('@').append(escape(snapshot));
     }
     for (var option : options.entrySet()) {
-      text.append(':').append(option.getKey()).append('=').append(escaped(option.getValue()));
+      text.append(':').append(option.getKey()).append('=').append(escape(option.getValue()));
     }
     return text.toString();
   }
 
-  private static String escaped(String text) {
+  private static String escape(String text) {
     return text.replace("\\", "\\\\").replace(":", "\\:").replace("@", "\\@");
   }
 
-  private static String unescaped(String text) {
+  private static String unescape(String text) {
     return text.replaceAll("\\\\(.)", "$1");
   }
 }

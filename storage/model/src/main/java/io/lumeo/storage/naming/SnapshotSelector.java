@@ -2,9 +2,9 @@ package io.lumeo.storage.naming;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -28,33 +28,33 @@ import java.util.stream.Stream;
 /// the copies.
 ///
 /// @param now in the zone whose days are meant
-public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
+public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
   /// How far the clocks of two hosts may differ.
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
 
-  /// The snapshot that the [path][Address#path] of an address selects.
+  /// The snapshot that the [path][StorageAddress#path] of an address selects.
   ///
-  /// @throws StorageFailure.NotFound if no snapshot matches
-  /// @throws StorageFailure.Refused if the selection is ambiguous
-  public Volume select(String path) throws StorageFailure {
+  /// @throws StorageSystemException.NotFound if no snapshot matches
+  /// @throws StorageSystemException.Refused if the selection is ambiguous
+  public Volume select(String path) throws StorageSystemException {
     int at = path.lastIndexOf('@');
     if (at < 0 || names.isVolumeOrSnapshot(path)) {
       return names.snapshot(path);
     }
     var volume = path.substring(0, at);
-    var word = path.substring(at + 1);
+    var selector = path.substring(at + 1);
     var all = snapshotsOf(volume);
-    var named = all.stream().filter(snapshot -> snapshot.name().equals(word)).toList();
+    var named = all.stream().filter(snapshot -> snapshot.name().equals(selector)).toList();
     if (named.size() == 1) {
       return named.getFirst();
     }
-    var end = end(word);
-    return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
+    var cutoff = cutoff(selector);
+    return cutoff.isPresent() ? newestBefore(cutoff.get(), volume, all) : names.snapshot(path);
   }
 
   /// Whether the text after `@` is a time expression. A snapshot with that name takes precedence.
-  public static boolean isTime(String word) {
-    return word.equals("latest") || word.equals("yesterday") || isDay(word);
+  public static boolean isTime(String selector) {
+    return selector.equals("latest") || selector.equals("yesterday") || isDay(selector);
   }
 
   /// Whether a date is so far ahead that one of the two clocks must be wrong.
@@ -62,12 +62,12 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return date.isAfter(now.plus(CLOCK_TOLERANCE));
   }
 
-  private static boolean isDay(String word) {
-    return word.matches("\\d{4}-\\d\\d-\\d\\d");
+  private static boolean isDay(String selector) {
+    return selector.matches("\\d{4}-\\d\\d-\\d\\d");
   }
 
   /// The volume's readable snapshots, oldest first.
-  private List<Volume> snapshotsOf(String volume) throws StorageFailure {
+  private List<Volume> snapshotsOf(String volume) throws StorageSystemException {
     var snapshots =
         names.isVolumeOrSnapshot(volume)
             ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
@@ -76,7 +76,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     var uuids = readable.stream().map(Volume::uuid).collect(Collectors.toSet());
     var distinct =
         readable.stream()
-            .filter(one -> OwnTags.copiedIn(one.tags()).filter(uuids::contains).isEmpty())
+            .filter(one -> VolumeTags.copySourceIn(one.tags()).filter(uuids::contains).isEmpty())
             .toList();
     return distinct.stream().sorted(order(distinct)).toList();
   }
@@ -88,17 +88,17 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
             .allMatch(one ->
                 one.attributes().sequence() != null
                     && one.kind() == all.getFirst().kind()
-                    && OwnTags.copiedIn(one.tags()).isEmpty());
+                    && VolumeTags.copySourceIn(one.tags()).isEmpty());
     return haveSequence
         ? Comparator.comparing((Volume one) -> Objects.requireNonNull(one.attributes().sequence()))
             .thenComparing(byDate)
         : byDate;
   }
 
-  private Stream<Volume> copiesOf(String volume) throws StorageFailure {
+  private Stream<Volume> copiesOf(String volume) throws StorageSystemException {
     var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
-      throw new StorageFailure.Refused(
+      throw new StorageSystemException.Refused(
           "several volumes named %s have copies here; specify the copy itself, such as %s"
               .formatted(HumanFormat.sanitize(volume), names.address(copies.getLast()).quoted()));
     }
@@ -108,11 +108,11 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
   private static boolean isReadable(Volume snapshot) {
     return snapshot.isSnapshot()
         && snapshot.createdAt() != null
-        && snapshot.health().state() != Health.State.INVALID
-        && !NameResolver.isTrashed(snapshot)
-        && !OwnTags.isArriving(snapshot.tags())
-        && !snapshot.tags().contains(OwnTags.DIVERGED)
-        && !snapshot.tags().contains(OwnTags.VERIFY);
+        && snapshot.health().state() != HealthStatus.State.INVALID
+        && !VolumeNameResolver.isTrashed(snapshot)
+        && !VolumeTags.isIncompleteCopy(snapshot.tags())
+        && !snapshot.tags().contains(VolumeTags.DIVERGED)
+        && !snapshot.tags().contains(VolumeTags.VERIFY);
   }
 
   private static Instant takenAt(Volume snapshot) {
@@ -120,18 +120,18 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
   }
 
   /// The exclusive upper time bound; empty if the text is not a time expression.
-  private Optional<Instant> end(String word) throws StorageFailure {
-    if (word.equals("latest")) {
+  private Optional<Instant> cutoff(String selector) throws StorageSystemException {
+    if (selector.equals("latest")) {
       return Optional.of(Instant.MAX);
     }
-    if (word.equals("yesterday")) {
+    if (selector.equals("yesterday")) {
       return Optional.of(endOf(now.toLocalDate().minusDays(1)));
     }
     try {
-      return isDay(word) ? Optional.of(endOf(LocalDate.parse(word))) : Optional.empty();
+      return isDay(selector) ? Optional.of(endOf(LocalDate.parse(selector))) : Optional.empty();
     } catch (DateTimeParseException e) {
-      throw new StorageFailure.NotFound(
-          "%s is neither a snapshot nor a valid date; expected YEAR-MONTH-DAY".formatted(word));
+      throw new StorageSystemException.NotFound(
+          "%s is neither a snapshot nor a valid date; expected YEAR-MONTH-DAY".formatted(selector));
     }
   }
 
@@ -139,18 +139,18 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return day.plusDays(1).atStartOfDay(now.getZone()).toInstant();
   }
 
-  private Volume newestBefore(Instant end, String volume, List<Volume> all) throws StorageFailure {
+  private Volume newestBefore(Instant cutoff, String volume, List<Volume> all) throws StorageSystemException {
     if (all.isEmpty()) {
-      throw new StorageFailure.NotFound(
+      throw new StorageSystemException.NotFound(
           "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
           RemedyAction.CREATE_SNAPSHOT.of().withInstruction("create one with '{command}'"));
     }
-    checkDates(end, end.equals(Instant.MAX) ? List.of(all.getLast()) : all);
+    checkDates(cutoff, cutoff.equals(Instant.MAX) ? List.of(all.getLast()) : all);
     return all.reversed().stream()
-        .filter(snapshot -> takenAt(snapshot).isBefore(end))
+        .filter(snapshot -> takenAt(snapshot).isBefore(cutoff))
         .findFirst()
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
+            new StorageSystemException.NotFound(
                 "%s has no snapshot that old; its oldest is %s, from %s"
                     .formatted(
                         HumanFormat.sanitize(volume),
@@ -158,22 +158,22 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
                         LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
   }
 
-  /// Refuses a date in the future, and dates that contradict the order of creation across `end`.
-  private void checkDates(Instant end, List<Volume> oldestFirst) throws StorageFailure.Refused {
+  /// Refuses a date in the future, and dates that contradict the order of creation across `cutoff`.
+  private void checkDates(Instant cutoff, List<Volume> oldestFirst) throws StorageSystemException.Refused {
     boolean isPastEnd = false;
     for (var snapshot : oldestFirst) {
       var date = takenAt(snapshot);
       if (isInFuture(date, now.toInstant())) {
-        throw new StorageFailure.Refused(
+        throw new StorageSystemException.Refused(
             "the selection is ambiguous, because %s is dated in the future (%s); check the clock, and select the snapshot by name"
                 .formatted(names.address(snapshot).quoted(), date));
       }
-      if (isPastEnd && date.isBefore(end)) {
-        throw new StorageFailure.Refused(
+      if (isPastEnd && date.isBefore(cutoff)) {
+        throw new StorageSystemException.Refused(
             "the selection is ambiguous, because %s is dated before an older snapshot; check the clock, and select the snapshot by name"
                 .formatted(names.address(snapshot).quoted()));
       }
-      isPastEnd = !date.isBefore(end);
+      isPastEnd = !date.isBefore(cutoff);
     }
   }
 }

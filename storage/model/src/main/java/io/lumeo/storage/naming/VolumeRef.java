@@ -7,19 +7,19 @@ import org.jspecify.annotations.Nullable;
 
 /// The properties of a volume or snapshot that the rules shared by all drivers depend on.
 ///
-/// @param storedName its name in the storage system; see [FlatNamespace]
+/// @param storedName its name in the storage system; see [SnapshotAliasMapper]
 /// @param origin the uuid of the volume that it was created from, or null
 public record VolumeRef(
     String uuid, String storedName, boolean isSnapshot, @Nullable String origin, Set<String> tags) {
 
   /// The name that users gave it: `monday` in `photos@monday`.
   public String name() {
-    return FlatNamespace.nameOf(storedName, tags);
+    return SnapshotAliasMapper.nameOf(storedName, tags);
   }
 
   /// The uuid of the volume that its name belongs to. Null unless it is a snapshot or a copy.
   public @Nullable String owner() {
-    return isSnapshot || OwnTags.isArriving(tags) ? origin : null;
+    return isSnapshot || VolumeTags.isIncompleteCopy(tags) ? origin : null;
   }
 
   /// `photos` in `photos@monday`. A copy keeps the name that its volume had on the source.
@@ -31,9 +31,9 @@ public record VolumeRef(
         .flatMap(uuid ->
             volumes
                 .apply(uuid)
-                .filter(volume -> !OwnTags.isInTrash(volume.tags))
+                .filter(volume -> !VolumeTags.isInTrash(volume.tags))
                 .map(VolumeRef::name)
-                .or(() -> OwnTags.copiedVolumeIn(tags)));
+                .or(() -> VolumeTags.copiedVolumeIn(tags)));
   }
 
   /// `VOLUME@SNAPSHOT`, or the stored name if there is no [#ownerName].

@@ -2,8 +2,8 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public sealed interface Change {
       case RepairPoolMetadata c -> c.pool();
       case SetDiscards c -> c.pool();
       case SetErrorIfNoSpace c -> c.pool();
-      case SetSelfExtension c -> c.pool();
+      case SetAutoExtend c -> c.pool();
       case AddDevices c -> c.pool();
       case RestoreGroupMetadata c -> c.group();
       case Maintain c -> c.target();
@@ -191,7 +191,7 @@ public sealed interface Change {
   }
 
   /// Creates the target volume for a snapshot from another system. It is written through
-  /// [io.lumeo.storage.StorageSystem#open], and is [incomplete][IncompleteCopies] until
+  /// [io.lumeo.storage.StorageSystem#open], and is [incomplete][IncompleteCopyValidator] until
   /// [CompleteCopy].
   ///
   /// @param pool the UUID of the target thin pool or Lumeo pool
@@ -239,13 +239,13 @@ public sealed interface Change {
   ///
   /// @param sizeBytes the new size
   /// @param fileSystem whether to grow its file system too
-  record ExtendVolume(String volume, long sizeBytes, WithFileSystem fileSystem) implements Change {}
+  record ExtendVolume(String volume, long sizeBytes, FileSystemResize fileSystem) implements Change {}
 
-  enum WithFileSystem {
+  enum FileSystemResize {
     /// Grow the file system too; refused when it is of a type that cannot be grown safely.
     GROW,
     /// As [#GROW] if the system sees a file system of a type that it can grow, else as [#LEAVE].
-    GROW_IF_SEEN,
+    GROW_IF_DETECTED,
     /// Extend only the volume, regardless of its content.
     LEAVE
   }
@@ -317,8 +317,8 @@ public sealed interface Change {
       implements Change {
     /// Converts this to the most widely supported changes: two options have dedicated ones. Empty
     /// if nothing is set.
-    public List<Change> simplest() {
-      if (hasRareOptions() || autoExtendMaximumBytes != null) {
+    public List<Change> toPortableChanges() {
+      if (hasAdvancedOptions() || autoExtendMaximumBytes != null) {
         return List.of(this);
       }
       var changes = new ArrayList<Change>();
@@ -332,7 +332,7 @@ public sealed interface Change {
     }
 
     /// Whether it sets an option that no other change can.
-    public boolean hasRareOptions() {
+    public boolean hasAdvancedOptions() {
       return lowWaterBytes != null
           || zeroNewBlocks != null
           || readOnly != null
@@ -346,9 +346,9 @@ public sealed interface Change {
   record SendPoolMessage(String pool, String message) implements Change {
     /// Whether it deletes the thin device with this number.
     public boolean deletes(long device) {
-      var words = message.strip().split("\\s+", -1);
+      var arguments = message.strip().split("\\s+", -1);
       try {
-        return words.length == 2 && words[0].equals("delete") && Long.parseLong(words[1]) == device;
+        return arguments.length == 2 && arguments[0].equals("delete") && Long.parseLong(arguments[1]) == device;
       } catch (NumberFormatException _) {
         return false; // the pool rejects the message with its own error
       }
@@ -371,10 +371,10 @@ public sealed interface Change {
       implements Change {}
 
   /// Moves a volume to the trash, from where it can be restored. It may be purged after
-  /// `timeToLive`. Needs [io.lumeo.storage.Capability#TRASH].
+  /// `timeToLive`. Needs [io.lumeo.storage.StorageCapability#TRASH].
   record Trash(String volume, Duration timeToLive) implements Change {
     /// The default retention of manually deleted volumes.
-    public static final Duration USUAL_TIME = Duration.ofDays(7);
+    public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
   }
 
   record RestoreFromTrash(String volume) implements Change {}
@@ -395,17 +395,17 @@ public sealed interface Change {
 
     /// Checks that the volume is still in the state that the caller saw.
     ///
-    /// @throws StorageFailure.Refused if `onlyFromTrash` is set and it is not in the trash
-    public void check(String name, Collection<String> tags) throws StorageFailure.Refused {
-      if (onlyFromTrash && !OwnTags.isInTrash(tags)) {
-        throw new StorageFailure.Refused(
+    /// @throws StorageSystemException.Refused if `onlyFromTrash` is set and it is not in the trash
+    public void check(String name, Collection<String> tags) throws StorageSystemException.Refused {
+      if (onlyFromTrash && !VolumeTags.isInTrash(tags)) {
+        throw new StorageSystemException.Refused(
             "%s is no longer in the trash, so it is not removed".formatted(name));
       }
     }
   }
 
   /// Sets a pool's autoextend rule; null turns it off.
-  record SetSelfExtension(String pool, Pool.@Nullable SelfExtension rule) implements Change {}
+  record SetAutoExtend(String pool, Pool.@Nullable AutoExtendRule rule) implements Change {}
 
   /// Restores a volume group's metadata from a backup.
   ///
@@ -415,9 +415,9 @@ public sealed interface Change {
   /// Runs an LVM maintenance task, which touches no data.
   ///
   /// @param target the UUID of the task's target
-  record Maintain(String target, Maintenance task) implements Change {}
+  record Maintain(String target, MaintenanceTask task) implements Change {}
 
-  enum Maintenance {
+  enum MaintenanceTask {
     /// Refreshes LVM's own backup of a volume group's metadata.
     BACKUP,
     /// Overwrites stale or damaged copies of a volume group's metadata with the newest one.
@@ -430,7 +430,7 @@ public sealed interface Change {
     AUTOACTIVATE;
 
     /// The task's name on the command line.
-    public String word() {
+    public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }

@@ -1,8 +1,8 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import java.util.List;
 
 /// The ordered steps that apply a change, computed before anything is modified.
@@ -55,20 +55,20 @@ public record Plan(
   /// Checks that the plan belongs to the named system.
   ///
   /// @throws NotFound if another system created it or its id is malformed
-  public void checkMadeBy(String name) throws NotFound {
-    if (!system.equals(name) || !PlanId.isOne(id)) {
+  public void checkBelongsTo(String name) throws NotFound {
+    if (!system.equals(name) || !PlanId.isValid(id)) {
       throw new NotFound("plan %s does not belong to %s".formatted(HumanFormat.sanitize(id), name));
     }
   }
 
   /// Checks that replanning gave the same result.
   ///
-  /// @throws StorageFailure.Moved if the pool, steps or preconditions differ
-  public void checkSameAs(Plan again) throws StorageFailure.Moved {
-    if (!pool.equals(again.pool)
-        || !steps.equals(again.steps)
-        || !preconditions.equals(again.preconditions)) {
-      throw new StorageFailure.Moved(
+  /// @throws StorageSystemException.StalePlan if the pool, steps or preconditions differ
+  public void checkSameAs(Plan replanned) throws StorageSystemException.StalePlan {
+    if (!pool.equals(replanned.pool)
+        || !steps.equals(replanned.steps)
+        || !preconditions.equals(replanned.preconditions)) {
+      throw new StorageSystemException.StalePlan(
           "the pool has changed, so the plan is out of date; plan again");
     }
   }

@@ -2,13 +2,13 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.content.CloneInspector;
-import io.lumeo.storage.naming.FlatNamespace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// every driver. [TrashPlanner] has the rules for deletion. A driver supplies the protected
 /// primitives.
 ///
-/// Volumes are identified by uuid. Methods throw [StorageFailure] if a rule refuses the change. Not
+/// Volumes are identified by uuid. Methods throw [StorageSystemException] if a rule refuses the change. Not
 /// thread-safe.
 ///
 /// @param <S> the driver's step
@@ -40,12 +40,12 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
 
   private final PlanId id;
-  private final Content<S> content;
+  private final PlanContent<S> content;
 
   /// The volumes that this plan names, by stored name. The system does not have these names yet.
   private final Map<String, VolumeRef> claimed = new HashMap<>();
 
-  private static final class Content<S> {
+  private static final class PlanContent<S> {
     final Set<String> preconditions = new LinkedHashSet<>();
     final List<S> steps = new ArrayList<>();
     final List<Plan.Step> descriptions = new ArrayList<>();
@@ -55,12 +55,12 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// The name and all tags that a volume is to be stored with.
-  public record Naming(String storedName, SortedSet<String> tags) {}
+  public record NameAndTags(String storedName, SortedSet<String> tags) {}
 
   /// An empty plan.
   protected PlanBuilder(PlanId id) {
     this.id = id;
-    this.content = new Content<>();
+    this.content = new PlanContent<>();
   }
 
   /// A builder that adds to the same plan as `other`, in another namespace.
@@ -74,43 +74,43 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Looks up a volume or snapshot.
   ///
   /// @throws NotFound if there is none
-  protected abstract VolumeRef volume(String uuid) throws StorageFailure;
+  protected abstract VolumeRef volume(String uuid) throws StorageSystemException;
 
   /// The volume or snapshot that occupies a name. If the system has a namespace per volume, that of
-  /// `owner` is searched, and [FlatNamespace] never needs an alias.
+  /// `owner` is searched, and [SnapshotAliasMapper] never needs an alias.
   ///
   /// @param owner the uuid of the volume whose snapshot needs the name; null if a volume needs it
-  /// @throws StorageFailure if the system cannot be queried
+  /// @throws StorageSystemException if the system cannot be queried
   protected abstract Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
-      throws StorageFailure;
+      throws StorageSystemException;
 
   /// Adds the steps that change a volume's name and tags.
   ///
-  /// @throws StorageFailure if the driver rejects the update
-  protected abstract void update(VolumeUpdate update) throws StorageFailure;
+  /// @throws StorageSystemException if the driver rejects the update
+  protected abstract void update(VolumeUpdate update) throws StorageSystemException;
 
   /// Adds the steps that delete a volume permanently.
   ///
-  /// @throws StorageFailure if the driver rejects the deletion
-  protected abstract B remove(String uuid) throws StorageFailure;
+  /// @throws StorageSystemException if the driver rejects the deletion
+  protected abstract B remove(String uuid) throws StorageSystemException;
 
   /// Runs the driver's own checks before a volume is trashed or deleted.
   ///
-  /// @throws StorageFailure if it cannot be removed, for example because a client has it open
-  protected void checkRemovable(String uuid) throws StorageFailure {}
+  /// @throws StorageSystemException if it cannot be removed, for example because a client has it open
+  protected void checkRemovable(String uuid) throws StorageSystemException {}
 
   /// Whether the system keeps the volume in a trash of its own, where its name does not change.
   ///
-  /// @throws StorageFailure if the volume cannot be looked up
-  protected boolean isInNativeTrash(String uuid) throws StorageFailure {
+  /// @throws StorageSystemException if the volume cannot be looked up
+  protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
     return false;
   }
 
   /// Validates a name.
   ///
   /// @param renamed the UUID of the volume that gets the name; null for a new one
-  /// @throws StorageFailure if the system cannot store the name
-  protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
+  /// @throws StorageSystemException if the system cannot store the name
+  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
     checkPortableName(name);
   }
 
@@ -189,7 +189,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// The finished plan. The parameters are those of [Plan].
-  public final Draft<S> build(String system, Change change, String pool, long sequence) {
+  public final ExecutablePlan<S> build(String system, Change change, String pool, long sequence) {
     var plan =
         new Plan(
             id.text(),
@@ -201,27 +201,27 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             List.copyOf(content.descriptions),
             List.copyOf(content.expected),
             List.copyOf(content.notes));
-    return new Draft<>(plan, content.volumes, content.steps);
+    return new ExecutablePlan<>(plan, content.volumes, content.steps);
   }
 
   // --- shared rules
 
-  /// Applies [IncompleteCopies]. Every driver calls this first.
+  /// Applies [IncompleteCopyValidator]. Every driver calls this first.
   ///
   /// @throws Refused if the change uses an incomplete copy
-  public final void checkNoIncompleteCopy(Change change) throws StorageFailure {
-    for (var uuid : IncompleteCopies.usedBy(change)) {
+  public final void checkNoIncompleteCopy(Change change) throws StorageSystemException {
+    for (var uuid : IncompleteCopyValidator.usedBy(change)) {
       var volume = volume(uuid);
-      IncompleteCopies.check(displayName(volume.name()), volume.tags());
+      IncompleteCopyValidator.check(displayName(volume.name()), volume.tags());
     }
   }
 
   /// Checks that a deletion or a rollback may remove a volume.
   ///
   /// @throws Refused if it is held
-  public final void checkNotHeld(String uuid) throws StorageFailure {
+  public final void checkNotHeld(String uuid) throws StorageSystemException {
     var volume = volume(uuid);
-    OwnTags.checkNotHeld(displayName(volume.name()), volume.tags());
+    VolumeTags.checkNotHeld(displayName(volume.name()), volume.tags());
   }
 
   /// Validates a volume size.
@@ -237,22 +237,22 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Checks that a volume can be modified, on a system with immutable snapshots.
   ///
   /// @throws Refused if it is a snapshot or is in the trash
-  public final void checkWritable(String uuid) throws StorageFailure {
+  public final void checkWritable(String uuid) throws StorageSystemException {
     var volume = volume(uuid);
     if (volume.isSnapshot()) {
       throw new Refused(
           "'%s' is a snapshot and cannot change; clone it and change the clone"
               .formatted(volume.name()));
     }
-    OwnTags.checkNotInTrash(volume.tags());
+    VolumeTags.checkNotInTrash(volume.tags());
   }
 
   /// Validates and describes an extension, for which the driver then adds the step.
   ///
   /// @return the title of that step; empty if the volume already has that size
   /// @throws InvalidArgument if the size is smaller or not a multiple of 512
-  public final Optional<String> extension(Change.ExtendVolume change, long currentBytes)
-      throws StorageFailure {
+  public final Optional<String> describeExtension(Change.ExtendVolume change, long currentBytes)
+      throws StorageSystemException {
     var name = volume(change.volume()).name();
     var from = HumanFormat.bytes(currentBytes);
     var to = HumanFormat.bytes(change.sizeBytes());
@@ -274,8 +274,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
   ///
   /// @throws NotFound if the volume or the snapshot does not exist
-  public final String rollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
-      throws StorageFailure {
+  public final String describeRollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
+      throws StorageSystemException {
     var name = volume(change.volume()).name();
     var snapshot = volume(change.snapshot()).name();
     if (change.safetySnapshot() == null) {
@@ -291,14 +291,14 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Reserves a volume name for this plan.
   ///
   /// @throws Refused if it is invalid or taken
-  public final void reserveName(String name) throws StorageFailure {
+  public final void reserveName(String name) throws StorageSystemException {
     claim(name, null, null, Set.of());
   }
 
   /// Names and tags an empty volume.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  public final Naming newVolume(String name, Collection<String> tags) throws StorageFailure {
+  public final NameAndTags newVolume(String name, Collection<String> tags) throws StorageSystemException {
     return claim(name, null, null, newTags(tags));
   }
 
@@ -306,8 +306,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
   /// @throws NotFound if the origin does not exist
-  public final Naming newSnapshot(String origin, String name, Collection<String> tags)
-      throws StorageFailure {
+  public final NameAndTags newSnapshot(String origin, String name, Collection<String> tags)
+      throws StorageSystemException {
     return claim(name, origin, null, derivedTags(origin, tags));
   }
 
@@ -315,31 +315,31 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
   /// @throws NotFound if the source does not exist
-  public final Naming newClone(Change.CreateClone change) throws StorageFailure {
+  public final NameAndTags newClone(Change.CreateClone change) throws StorageSystemException {
     var tags =
         derivedTags(
-            change.source(), CloneInspector.isOfInspection(change) ? Set.of() : change.tags());
+            change.source(), CloneBasedInspector.isInspectionClone(change) ? Set.of() : change.tags());
     tags.addAll(change.tags());
-    tags.add(OwnTags.CLONE);
+    tags.add(VolumeTags.CLONE);
     return claim(change.name(), null, null, tags);
   }
 
   /// Names and tags an incomplete copy. Its name belongs to its volume on the source.
   ///
   /// @throws Refused if the name is taken, or the name, a tag or the base is invalid
-  public final Naming newCopy(Change.BeginCopy change) throws StorageFailure {
+  public final NameAndTags newCopy(Change.BeginCopy change) throws StorageSystemException {
     var base = change.base() == null ? null : volume(change.base());
-    if (base != null && !base.isSnapshot() && OwnTags.copiedIn(base.tags()).isEmpty()) {
+    if (base != null && !base.isSnapshot() && VolumeTags.copySourceIn(base.tags()).isEmpty()) {
       throw new Refused(
           "cannot use '%s' as a base: it is not a complete copy of a snapshot"
               .formatted(displayName(base.name())));
     }
     var tags = newTags(change.tags());
-    tags.add(OwnTags.origin(change.origin()));
-    tags.add(OwnTags.copy(change.snapshot()));
-    tags.add(OwnTags.created(change.createdAt()));
+    tags.add(VolumeTags.origin(change.origin()));
+    tags.add(VolumeTags.copy(change.snapshot()));
+    tags.add(VolumeTags.created(change.createdAt()));
     tags.add(
-        OwnTags.arriving(base == null ? null : OwnTags.copiedIn(base.tags()).orElse(base.uuid())));
+        VolumeTags.incompleteCopy(base == null ? null : VolumeTags.copySourceIn(base.tags()).orElse(base.uuid())));
     return claim(change.name(), change.origin(), null, tags);
   }
 
@@ -347,34 +347,34 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @throws Refused if a tag is invalid or reserved
   public final SortedSet<String> newTags(Collection<String> tags) throws Refused {
-    OwnTags.checkOfNew(tags);
+    VolumeTags.checkForNewVolume(tags);
     for (var tag : tags) {
       checkTag(tag);
     }
     var all = new TreeSet<>(tags);
-    all.add(OwnTags.MANAGED);
-    all.add(OwnTags.run(id));
+    all.add(VolumeTags.MANAGED);
+    all.add(VolumeTags.planTag(id));
     return all;
   }
 
   private SortedSet<String> derivedTags(String origin, Collection<String> tags)
-      throws StorageFailure {
-    var all = OwnTags.withInherited(newTags(tags), volume(origin).tags());
-    all.add(OwnTags.origin(origin));
+      throws StorageSystemException {
+    var all = VolumeTags.withInherited(newTags(tags), volume(origin).tags());
+    all.add(VolumeTags.origin(origin));
     return all;
   }
 
   /// Plans a rename.
   ///
   /// @throws Refused if the volume is in the trash, or the name is invalid or taken
-  public final B rename(Change.Rename change) throws StorageFailure {
+  public final B rename(Change.Rename change) throws StorageSystemException {
     var volume = volume(change.volume());
     var from = displayName(volume.name());
     var to = displayName(change.newName());
     if (from.equals(to)) {
       return note("'%s' already has that name", from);
     }
-    OwnTags.checkNotInTrash(volume.tags());
+    VolumeTags.checkNotInTrash(volume.tags());
     var naming = claim(change.newName(), volume.owner(), volume.uuid(), volume.tags());
     update(
         new VolumeUpdate(
@@ -386,11 +386,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Plans a change of tags, which includes holds. A tag that is both added and removed is kept.
   ///
   /// @throws Refused if a tag is invalid or reserved
-  public final B setTags(Change.SetTags change) throws StorageFailure {
+  public final B setTags(Change.SetTags change) throws StorageSystemException {
     var volume = volume(change.volume());
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
-    OwnTags.checkNotReserved(changed);
+    VolumeTags.checkNotReserved(changed);
     for (var tag : changed) {
       checkTag(tag);
     }
@@ -400,10 +400,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (tags.equals(volume.tags())) {
       return note("the tags of '%s' are unchanged", name);
     }
-    var holder = OwnTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
+    var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {
       return retag("change the tags of '%s'".formatted(name), volume, tags)
-          .expect("'%s' has %s", name, OwnTags.inWords(tags));
+          .expect("'%s' has %s", name, VolumeTags.describe(tags));
     }
     return change.remove().isEmpty()
         ? retag("hold '%s' for %s".formatted(name, holder), volume, tags)
@@ -412,7 +412,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             .expect("'%s' is released by %s", name, holder);
   }
 
-  final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageFailure {
+  final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageSystemException {
     update(new VolumeUpdate(title, volume, volume.storedName(), tags));
     return self();
   }
@@ -423,18 +423,18 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// @param owner see [VolumeRef#owner]
   /// @param renamed the uuid of the volume that gets the name; null for a new one
   /// @throws AlreadyExists if the name is taken
-  final Naming claim(
+  final NameAndTags claim(
       String name, @Nullable String owner, @Nullable String renamed, Collection<String> tags)
-      throws StorageFailure {
+      throws StorageSystemException {
     checkName(name, renamed);
     var advice =
-        OwnTags.isInTrash(tags) ? "rename that one first, then restore" : "choose another name";
-    var other = occupant(name, owner, renamed);
+        VolumeTags.isInTrash(tags) ? "rename that one first, then restore" : "choose another name";
+    var other = findConflict(name, owner, renamed);
     var storedName = name;
     if (owner != null) {
-      var alias = FlatNamespace.alias(owner, name);
+      var alias = SnapshotAliasMapper.alias(owner, name);
       if (other.filter(one -> owner.equals(one.owner())).isPresent()
-          || occupant(alias, owner, renamed).isPresent()) {
+          || findConflict(alias, owner, renamed).isPresent()) {
         throw new AlreadyExists(
             "snapshot '%s' already exists on this volume; %s".formatted(name, advice));
       }
@@ -452,11 +452,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                   other.get().isSnapshot() ? "snapshot" : "volume", displayName(name), advice));
     }
     claimed.put(storedName, new VolumeRef("", storedName, owner != null, owner, Set.of()));
-    return new Naming(storedName, FlatNamespace.tagged(tags, storedName, name));
+    return new NameAndTags(storedName, SnapshotAliasMapper.tagged(tags, storedName, name));
   }
 
-  private Optional<VolumeRef> occupant(
-      String storedName, @Nullable String owner, @Nullable String renamed) throws StorageFailure {
+  private Optional<VolumeRef> findConflict(
+      String storedName, @Nullable String owner, @Nullable String renamed) throws StorageSystemException {
     return claimed.containsKey(storedName)
         ? Optional.of(claimed.get(storedName))
         : findByName(storedName, owner).filter(one -> !one.uuid().equals(renamed));

@@ -13,29 +13,29 @@ public record PlanId(String text) {
   ///
   /// @throws IllegalArgumentException if it is not a ULID
   public PlanId {
-    if (!isOne(text)) {
+    if (!isValid(text)) {
       throw new IllegalArgumentException("'" + text + "' is not a plan id");
     }
   }
 
   /// Generates an id with this timestamp, truncated to milliseconds.
-  public static PlanId at(Instant moment, RandomGenerator random) {
-    return new PlanId(Ulid.generate(moment, random).text());
+  public static PlanId generate(Instant timestamp, RandomGenerator random) {
+    return new PlanId(Ulid.generate(timestamp, random).text());
   }
 
   /// Whether the text is a valid plan id.
-  public static boolean isOne(String text) {
+  public static boolean isValid(String text) {
     return Ulid.isValid(text);
   }
 
   /// The plan's creation time. Planners use this instead of a clock, so that replanning before the
   /// first step gives the same plan.
-  public Instant moment() {
+  public Instant timestamp() {
     return new Ulid(text).timestamp();
   }
 
   /// An eight-character form for use in volume names.
-  public String brief() {
+  public String shortId() {
     return text.substring(text.length() - 8).toLowerCase(Locale.ROOT);
   }
 

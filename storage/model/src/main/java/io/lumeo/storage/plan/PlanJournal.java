@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Denied;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Denied;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -25,39 +25,39 @@ import java.util.Optional;
 ///
 /// @param <S> the driver's step type
 public final class PlanJournal<S> {
-  private static final String ENDING = ".json";
+  private static final String SUFFIX = ".json";
 
   /// The number of finished plans to keep.
-  private static final int ENDED_KEPT = 200;
+  private static final int MAX_HISTORY = 200;
 
   private static final int MAX_ENTRY_BYTES = 256 << 20;
 
   private final Path dir;
-  private final Path ended;
-  private final Class<S> step;
+  private final Path historyDir;
+  private final Class<S> stepType;
 
   /// Creates a journal whose directory is created on first use.
   ///
-  /// @param step a record class
-  public PlanJournal(Path dir, Class<S> step) {
+  /// @param stepType a record class
+  public PlanJournal(Path dir, Class<S> stepType) {
     this.dir = dir;
-    this.ended = dir.resolve("ended");
-    this.step = step;
+    this.historyDir = dir.resolve("ended");
+    this.stepType = stepType;
   }
 
   /// Writes an entry durably.
   ///
   /// @throws CommandFailed if the journal cannot be written
-  public void write(PlanEntry<S> entry) throws CommandFailed {
+  public void write(PlanJournalEntry<S> entry) throws CommandFailed {
     try (var running = TrustedDirectory.openOrCreateForOwner(dir);
-        var history = TrustedDirectory.openOrCreateForOwner(ended)) {
-      var name = entry.id() + ENDING;
+        var history = TrustedDirectory.openOrCreateForOwner(historyDir)) {
+      var name = entry.id() + SUFFIX;
       running.write(name, entry.encode(), TrustedDirectory.READABLE);
       running.flush();
       if (entry.hasEnded()) {
         running.move(name, history);
         running.flush();
-        forget(history);
+        pruneHistory(history);
       }
     } catch (IOException e) {
       throw new CommandFailed(
@@ -68,9 +68,9 @@ public final class PlanJournal<S> {
     }
   }
 
-  private static void forget(TrustedDirectory history) throws IOException {
+  private static void pruneHistory(TrustedDirectory history) throws IOException {
     var old = names(history);
-    for (var name : old.subList(0, Math.max(0, old.size() - ENDED_KEPT))) {
+    for (var name : old.subList(0, Math.max(0, old.size() - MAX_HISTORY))) {
       history.delete(name);
     }
   }
@@ -83,7 +83,7 @@ public final class PlanJournal<S> {
     if (Files.isDirectory(dir)) {
       try (var running = TrustedDirectory.open(dir)) {
         for (var name : names(running)) {
-          listed(running, name).ifPresent(plans::add);
+          readUnfinished(running, name).ifPresent(plans::add);
         }
       } catch (IOException e) {
         throw unreadable(e);
@@ -92,11 +92,11 @@ public final class PlanJournal<S> {
     return plans;
   }
 
-  private Optional<UnfinishedPlan> listed(TrustedDirectory running, String name)
+  private Optional<UnfinishedPlan> readUnfinished(TrustedDirectory running, String name)
       throws IOException, CommandFailed {
     try {
       var entry = decode(name, running.readShared(name, MAX_ENTRY_BYTES));
-      return entry.hasEnded() ? Optional.empty() : Optional.of(entry.unfinished());
+      return entry.hasEnded() ? Optional.empty() : Optional.of(entry.toUnfinishedPlan());
     } catch (NoSuchFileException _) {
       return Optional.empty(); // it has just ended
     }
@@ -106,18 +106,18 @@ public final class PlanJournal<S> {
   ///
   /// @throws CommandFailed if the journal or an entry cannot be read
   public Optional<UnfinishedPlan> unfinished(String id) throws CommandFailed {
-    return unfinished().stream().filter(half -> half.plan().id().equals(id)).findFirst();
+    return unfinished().stream().filter(candidate -> candidate.plan().id().equals(id)).findFirst();
   }
 
   /// Loads an unfinished plan with its steps, to resume or undo it.
   ///
   /// @throws Denied if a user other than the caller and root could have written them
   /// @throws CommandFailed if the entry cannot be read
-  public Optional<PlanEntry<S>> toResume(String id) throws StorageFailure {
+  public Optional<PlanJournalEntry<S>> loadForResume(String id) throws StorageSystemException {
     if (unfinished(id).isEmpty()) {
       return Optional.empty();
     }
-    var name = id + ENDING;
+    var name = id + SUFFIX;
     try (var running = TrustedDirectory.open(dir)) {
       return Optional.of(decode(name, running.readOwnedByCaller(name, MAX_ENTRY_BYTES)))
           .filter(entry -> entry.id().equals(id) && !entry.hasEnded());
@@ -137,12 +137,12 @@ public final class PlanJournal<S> {
   }
 
   private static List<String> names(TrustedDirectory directory) throws IOException {
-    return directory.list().stream().filter(name -> name.endsWith(ENDING)).toList();
+    return directory.list().stream().filter(name -> name.endsWith(SUFFIX)).toList();
   }
 
-  private PlanEntry<S> decode(String name, byte[] bytes) throws CommandFailed {
+  private PlanJournalEntry<S> decode(String name, byte[] bytes) throws CommandFailed {
     try {
-      return PlanEntry.decode(bytes, step);
+      return PlanJournalEntry.decode(bytes, stepType);
     } catch (InvalidJsonException | RuntimeException e) {
       throw new CommandFailed(
           ("the journal entry %s of an unfinished plan cannot be read: %s; check the"

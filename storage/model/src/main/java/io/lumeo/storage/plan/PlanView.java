@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param dryRun whether the plan is only a preview
 /// @param begunAt the start time; null if it has not started
 /// @param stepsDone the number of steps known to be complete
-/// @param loss the [DataLoss] text; null if nothing is lost
+/// @param loss the [DataLossWarning] text; null if nothing is lost
 public record PlanView(
     String id,
     String host,
@@ -36,7 +36,7 @@ public record PlanView(
   ///
   /// @param inventory the target system's inventory
   public static PlanView of(Plan plan, Inventory inventory) {
-    return of(plan, true, null, 0, DataLoss.of(plan.change(), inventory).orElse(null));
+    return of(plan, true, null, 0, DataLossWarning.of(plan.change(), inventory).orElse(null));
   }
 
   /// The view of a dry run without a data loss warning, if no inventory is available.
@@ -45,8 +45,8 @@ public record PlanView(
   }
 
   /// The view of an unfinished plan.
-  public static PlanView of(UnfinishedPlan half) {
-    return of(half.plan(), false, half.begunAt(), half.stepsDone(), null);
+  public static PlanView of(UnfinishedPlan unfinished) {
+    return of(unfinished.plan(), false, unfinished.begunAt(), unfinished.stepsDone(), null);
   }
 
   /// A copy that shows the plan as fully applied.

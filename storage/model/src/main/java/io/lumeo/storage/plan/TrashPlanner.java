@@ -1,9 +1,9 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.util.Set;
 import java.util.TreeSet;
@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /// Plans deletion on every driver: to the trash, back from it, and permanently. The trash is a name
 /// and two tags on the volume itself, so it needs no other state and no free space.
 ///
-/// Methods throw [StorageFailure] if a rule refuses the change. Not thread-safe.
+/// Methods throw [StorageSystemException] if a rule refuses the change. Not thread-safe.
 public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) {
   /// The prefix of all names in the trash.
   public static final String NAME_PREFIX = "lumeo-trash-";
@@ -19,19 +19,19 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// Moves a volume to the trash. If it is there already, its expiry can only be brought forward.
   ///
   /// @throws Refused if it is held or the retention is negative
-  public B trash(Change.Trash change) throws StorageFailure {
-    var volume = removable(change.volume());
+  public B trash(Change.Trash change) throws StorageSystemException {
+    var volume = requireRemovable(change.volume());
     var name = nameOf(volume);
     if (change.timeToLive().isNegative()) {
       throw new Refused("the trash retention must not be negative");
     }
-    var until = plan.id().moment().plus(change.timeToLive());
+    var until = plan.id().timestamp().plus(change.timeToLive());
     var tags = new TreeSet<>(volume.tags());
-    tags.removeIf(OwnTags::isOfTrashTime);
-    tags.add(OwnTags.trashUntil(until));
-    if (!OwnTags.isInTrash(volume.tags())) {
+    tags.removeIf(VolumeTags::isTrashExpiryTag);
+    tags.add(VolumeTags.trashUntil(until));
+    if (!VolumeTags.isInTrash(volume.tags())) {
       var naming = claimTrashName(volume, tags);
-      naming.tags().add(OwnTags.trash(volume.name()));
+      naming.tags().add(VolumeTags.trash(volume.name()));
       plan.update(
           new VolumeUpdate(
               "move '%s' to the trash".formatted(name),
@@ -41,33 +41,33 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
       return plan.expect("'%s' is in the trash until %s", name, until)
           .expect("no space is freed before it is purged");
     }
-    if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
+    if (VolumeTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
       return plan.note("'%s' is already in the trash", name);
     }
     return plan.retag("change the tags of '%s'".formatted(name), volume, tags)
         .expect("'%s' now stays in the trash only until %s", name, until);
   }
 
-  private PlanBuilder.Naming claimTrashName(VolumeRef volume, Set<String> tags)
-      throws StorageFailure {
-    var brief = NAME_PREFIX + plan.id().brief();
+  private PlanBuilder.NameAndTags claimTrashName(VolumeRef volume, Set<String> tags)
+      throws StorageSystemException {
+    var shortName = NAME_PREFIX + plan.id().shortId();
     try {
-      return plan.claim(brief + "-" + volume.name(), null, volume.uuid(), tags);
+      return plan.claim(shortName + "-" + volume.name(), null, volume.uuid(), tags);
     } catch (Refused tooLong) {
-      return plan.claim(brief, null, volume.uuid(), tags);
+      return plan.claim(shortName, null, volume.uuid(), tags);
     }
   }
 
   /// Restores a volume under its former name.
   ///
   /// @throws Refused if it is not in the trash or the name is taken
-  public B restore(Change.RestoreFromTrash change) throws StorageFailure {
+  public B restore(Change.RestoreFromTrash change) throws StorageSystemException {
     var volume = plan.volume(change.volume());
     var former =
-        OwnTags.trashedNameIn(volume.tags())
+        VolumeTags.trashedNameIn(volume.tags())
             .orElseThrow(() -> new Refused("'%s' is not in the trash".formatted(nameOf(volume))));
     var naming = plan.claim(former, volume.owner(), volume.uuid(), volume.tags());
-    naming.tags().removeIf(OwnTags::isOfTrash);
+    naming.tags().removeIf(VolumeTags::isTrashTag);
     var name = plan.displayName(former);
     plan.update(
         new VolumeUpdate(
@@ -82,10 +82,10 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// there.
   ///
   /// @throws Refused if it is held, renamed, not in the trash or not yet expired
-  public B purge(Change.Purge change) throws StorageFailure {
-    var volume = removable(change.volume());
+  public B purge(Change.Purge change) throws StorageSystemException {
+    var volume = requireRemovable(change.volume());
     checkNotRenamed(volume);
-    if (!volume.tags().contains(OwnTags.VERIFY) && !OwnTags.isArriving(volume.tags())) {
+    if (!volume.tags().contains(VolumeTags.VERIFY) && !VolumeTags.isIncompleteCopy(volume.tags())) {
       checkExpired(volume);
     }
     return plan.remove(volume.uuid());
@@ -94,22 +94,22 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// Deletes a volume now, in the trash or not.
   ///
   /// @throws Refused if it is held, was renamed in the trash, or was unexpectedly restored
-  public B delete(Change.Delete change) throws StorageFailure {
-    var volume = removable(change.volume());
+  public B delete(Change.Delete change) throws StorageSystemException {
+    var volume = requireRemovable(change.volume());
     change.check(nameOf(volume), volume.tags());
     checkNotRenamed(volume);
     return plan.remove(volume.uuid());
   }
 
-  private VolumeRef removable(String uuid) throws StorageFailure {
+  private VolumeRef requireRemovable(String uuid) throws StorageSystemException {
     plan.checkNotHeld(uuid);
     plan.checkRemovable(uuid);
     return plan.volume(uuid);
   }
 
   /// Other tools are unaware of this trash, so a rename with them signals an intent to restore.
-  private void checkNotRenamed(VolumeRef volume) throws StorageFailure {
-    if (OwnTags.isRenamedInTrash(volume.name(), volume.tags())
+  private void checkNotRenamed(VolumeRef volume) throws StorageSystemException {
+    if (VolumeTags.isRenamedInTrash(volume.name(), volume.tags())
         && !plan.isInNativeTrash(volume.uuid())) {
       throw new Refused(
           "'%s' was renamed while in the trash, so it may still be needed"
@@ -122,16 +122,16 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
 
   private void checkExpired(VolumeRef volume) throws Refused {
     var name = nameOf(volume);
-    if (!OwnTags.isInTrash(volume.tags())) {
+    if (!VolumeTags.isInTrash(volume.tags())) {
       throw new Refused("'%s' is not in the trash; move it there first".formatted(name));
     }
     var until =
-        OwnTags.trashedUntilIn(volume.tags())
+        VolumeTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->
                 new Refused(
                     "the trash expiry of '%s' is unknown; restore it, then trash it again"
                         .formatted(name)));
-    if (plan.id().moment().isBefore(until)) {
+    if (plan.id().timestamp().isBefore(until)) {
       throw new Refused(
           "'%s' stays in the trash until %s".formatted(name, until),
           RemedyAction.PURGE_FROM_TRASH

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -21,11 +21,11 @@ public record VolumeUpdate(
   }
 
   public boolean entersTrash() {
-    return OwnTags.isInTrash(addedTags());
+    return VolumeTags.isInTrash(addedTags());
   }
 
   public boolean leavesTrash() {
-    return OwnTags.isInTrash(removedTags());
+    return VolumeTags.isInTrash(removedTags());
   }
 
   public SortedSet<String> addedTags() {

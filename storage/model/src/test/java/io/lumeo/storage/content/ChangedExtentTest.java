@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ChangedExtentTest {
   @Test
   void aDeltaIsListedByOffsetAndReadBack() {
-    var delta = new Delta(List.of(new Extent(1024, 512)), List.of(new Extent(0, 512)));
+    var delta = new SnapshotDelta(List.of(new VolumeRange(1024, 512)), List.of(new VolumeRange(0, 512)));
 
     var listed = ChangedExtent.of(delta);
 

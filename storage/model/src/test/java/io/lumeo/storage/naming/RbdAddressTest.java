@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RbdAddressTest {
   @Test
-  void whatQemuWouldTakeForASeparatorIsEscaped() {
+  void escapesQemuSeparators() {
     var options = new TreeMap<>(Map.of("id", "vm", "conf", "/etc/a@b.conf"));
     var address = new RbdAddress("rbd/tenant/a:b\\", "12:00", options);
     assertThat(address).hasToString("rbd:rbd/tenant/a\\:b\\\\@12\\:00:conf=/etc/a\\@b.conf:id=vm");

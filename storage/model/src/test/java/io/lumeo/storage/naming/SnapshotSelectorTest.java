@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.InventoryTest;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
@@ -26,7 +26,7 @@ class SnapshotSelectorTest {
   private static final Volume MIDNIGHT = volume("midnight", "photos", "2026-03-10T16:00:00Z");
 
   @Test
-  void aDayMeansTheNewestSnapshotAtItsEndInTheCallersZone() throws StorageFailure {
+  void aDayMeansTheNewestSnapshotAtItsEndInTheCallersZone() throws StorageSystemException {
     var selector = among(PHOTOS, MIDNIGHT, MONDAY, TUESDAY);
 
     assertThat(selector.select("photos@yesterday")).isEqualTo(TUESDAY);
@@ -35,20 +35,20 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageFailure {
+  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageSystemException {
     var future = volume("future", "photos", "2027-04-15T00:00:00Z");
     var ordered = among(PHOTOS, numbered(future, 1), numbered(MONDAY, 2));
 
     assertThat(ordered.select("photos@latest").name()).isEqualTo("monday");
     for (var path : List.of("photos@latest", "photos@yesterday")) {
       assertThatThrownBy(() -> among(PHOTOS, future, MONDAY).select(path))
-          .isInstanceOf(StorageFailure.Refused.class)
+          .isInstanceOf(StorageSystemException.Refused.class)
           .hasMessageContaining("photos@future is dated in the future");
     }
   }
 
   @Test
-  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageFailure {
+  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageSystemException {
     var selector = among(PHOTOS, numbered(MIDNIGHT, 1), numbered(MONDAY, 2));
 
     assertThat(selector.select("photos@latest").name()).isEqualTo("monday");
@@ -57,10 +57,10 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageFailure {
+  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageSystemException {
     var mail = volume("mail", null, "2026-03-01T00:00:00Z");
     var aliased =
-        volume("monday+1", "mail", "2026-03-02T00:00:00Z", FlatNamespace.TAG + "monday+1/monday")
+        volume("monday+1", "mail", "2026-03-02T00:00:00Z", SnapshotAliasMapper.TAG + "monday+1/monday")
             .resolveAlias();
     var names = InventoryTest.names(PHOTOS, mail, MONDAY, aliased);
 
@@ -78,7 +78,7 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aNameWinsOverATime() throws StorageFailure {
+  void aNameWinsOverATime() throws StorageSystemException {
     var called = volume("latest", "photos", "2026-03-02T00:00:00Z");
 
     assertThat(among(PHOTOS, called, MONDAY).select("photos@latest")).isEqualTo(called);
@@ -86,16 +86,16 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void theTrashIsNotSelected() throws StorageFailure {
-    var trashed = volume("gone", "photos", "2026-03-10T00:00:00Z", OwnTags.trash("tuesday"));
+  void theTrashIsNotSelected() throws StorageSystemException {
+    var trashed = volume("gone", "photos", "2026-03-10T00:00:00Z", VolumeTags.trash("tuesday"));
 
     assertThat(among(PHOTOS, MONDAY, trashed).select("photos@latest")).isEqualTo(MONDAY);
   }
 
   @Test
-  void copiesAreFoundByTheNameOfTheirVolumeUnlessTwoHaveIt() throws StorageFailure {
-    var here = volume("c1", "x", "2026-03-09T00:00:00Z", OwnTags.copiedFrom("a", "vg0/photos"));
-    var other = volume("c2", "y", "2026-03-09T00:00:00Z", OwnTags.copiedFrom("b", "photos"));
+  void copiesAreFoundByTheNameOfTheirVolumeUnlessTwoHaveIt() throws StorageSystemException {
+    var here = volume("c1", "x", "2026-03-09T00:00:00Z", VolumeTags.copiedFrom("a", "vg0/photos"));
+    var other = volume("c2", "y", "2026-03-09T00:00:00Z", VolumeTags.copiedFrom("b", "photos"));
 
     assertThat(among(here).select("photos@latest")).isEqualTo(here);
     assertThatThrownBy(() -> among(here, other).select("photos@latest"))
@@ -103,7 +103,7 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void whatCannotBeSelectedIsExplained() {
+  void explainsFailedSelections() {
     assertThatThrownBy(() -> among(PHOTOS).select("photos@latest"))
         .hasMessageContaining("has no snapshot; take one");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-03-08"))
@@ -111,7 +111,7 @@ class SnapshotSelectorTest {
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-13-01"))
         .hasMessageContaining("neither a snapshot nor a valid date");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@friday"))
-        .isInstanceOf(StorageFailure.NotFound.class);
+        .isInstanceOf(StorageSystemException.NotFound.class);
   }
 
   private static SnapshotSelector among(Volume... volumes) {
@@ -135,7 +135,7 @@ class SnapshotSelectorTest {
         false,
         origin != null,
         null,
-        Health.ok(),
+        HealthStatus.ok(),
         Set.of());
   }
 }

@@ -3,13 +3,13 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.ExportNames;
-import io.lumeo.storage.naming.FlatNamespace;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.AlreadyExists;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,29 +27,29 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the shared rules with a driver that applies each change immediately.
 class PlanBuilderTest {
-  private static final PlanId ID = PlanId.at(Instant.EPOCH, new Random(1));
+  private static final PlanId ID = PlanId.generate(Instant.EPOCH, new Random(1));
   private final Map<String, VolumeRef> stored = new TreeMap<>();
 
   PlanBuilderTest() {
     for (var name : List.of("a", "b")) {
-      stored.put(name, new VolumeRef(name, name, false, null, Set.of(OwnTags.sectorSize(4096))));
+      stored.put(name, new VolumeRef(name, name, false, null, Set.of(VolumeTags.sectorSize(4096))));
     }
   }
 
   @Test
-  void aSecondSnapshotOfOneNameGetsAnAlias() throws StorageFailure {
+  void aSecondSnapshotOfOneNameGetsAnAlias() throws StorageSystemException {
     var name = "x".repeat(127);
     assertThat(snapshot("a", name).storedName()).isEqualTo(name);
     var second = snapshot("b", name);
     assertThat(second.name()).isEqualTo(name);
     assertThat(second.storedName()).hasSize(29);
-    assertThat(FlatNamespace.nameOf("renamed+outside", second.tags())).isEqualTo("renamed+outside");
+    assertThat(SnapshotAliasMapper.nameOf("renamed+outside", second.tags())).isEqualTo("renamed+outside");
     stored.remove("id-a" + name);
     assertThatThrownBy(() -> snapshot("b", name)).isInstanceOf(AlreadyExists.class);
   }
 
   @Test
-  void namesWithinOnePlanAreDistinct() throws StorageFailure {
+  void namesWithinOnePlanAreDistinct() throws StorageSystemException {
     var plan = new Builder();
     plan.newSnapshot("a", "s", Set.of());
     assertThat(plan.newSnapshot("b", "s", Set.of()).storedName()).startsWith("s+");
@@ -70,13 +70,13 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aCloneInheritsTheSectorSize() throws StorageFailure {
+  void aCloneInheritsTheSectorSize() throws StorageSystemException {
     assertThat(new Builder().newClone(new Change.CreateClone("a", "c", true, tags())).tags())
-        .contains(OwnTags.CLONE, OwnTags.MANAGED, OwnTags.origin("a"), OwnTags.sectorSize(4096));
+        .contains(VolumeTags.CLONE, VolumeTags.MANAGED, VolumeTags.origin("a"), VolumeTags.sectorSize(4096));
   }
 
   @Test
-  void anIncompleteCopyCanOnlyBePurged() throws StorageFailure {
+  void anIncompleteCopyCanOnlyBePurged() throws StorageSystemException {
     var copy =
         new Builder()
             .newCopy(
@@ -90,28 +90,28 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aRenameDropsTheAlias() throws StorageFailure {
+  void aRenameDropsTheAlias() throws StorageSystemException {
     snapshot("a", "s");
     var rename = new Change.Rename(snapshot("b", "s").uuid(), "t");
     assertThat(new Builder().rename(rename).build("test", rename, "p", 1).plan().expected())
         .containsExactly("'s' is renamed to 't'");
     assertThat(stored.get(rename.volume()).tags())
-        .noneMatch(tag -> tag.startsWith(FlatNamespace.TAG));
+        .noneMatch(tag -> tag.startsWith(SnapshotAliasMapper.TAG));
     assertThat(new Builder().rename(rename).steps()).isEmpty();
   }
 
   @Test
-  void aHoldPreventsDeletion() throws StorageFailure {
-    new Builder().setTags(new Change.SetTags("a", tags(OwnTags.hold("ann")), tags()));
+  void aHoldPreventsDeletion() throws StorageSystemException {
+    new Builder().setTags(new Change.SetTags("a", tags(VolumeTags.hold("ann")), tags()));
     assertThatThrownBy(() -> trash().delete(new Change.Delete("a")))
         .hasMessageContaining("held by ann");
-    new Builder().setTags(new Change.SetTags("a", tags(), tags(OwnTags.hold("ann"))));
+    new Builder().setTags(new Change.SetTags("a", tags(), tags(VolumeTags.hold("ann"))));
     trash().delete(new Change.Delete("a"));
     assertThat(stored).doesNotContainKey("a");
   }
 
   @Test
-  void anExpiryIsOnlyBroughtForward() throws StorageFailure {
+  void anExpiryIsOnlyBroughtForward() throws StorageSystemException {
     var purge = new Change.Purge("a");
     assertThatThrownBy(() -> trash().purge(purge)).hasMessageContaining("not in the trash");
     assertThat(trash().trash(new Change.Trash("a", Duration.ofDays(1))).steps())
@@ -125,7 +125,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aSnapshotIsRestoredAlthoughAnotherVolumeUsesItsName() throws StorageFailure {
+  void aSnapshotIsRestoredAlthoughAnotherVolumeUsesItsName() throws StorageSystemException {
     var uuid = snapshot("a", "s").uuid();
     trash().trash(new Change.Trash(uuid, Duration.ZERO));
     snapshot("b", "s");
@@ -141,7 +141,7 @@ class PlanBuilderTest {
     var second = snapshot("b", "s");
     var only = snapshot("b", "t");
     snapshot("a", "b");
-    var names = new ExportNames(List.copyOf(stored.values()));
+    var names = new ExportNameResolver(List.copyOf(stored.values()));
     assertThat(names.find("a@s")).contains(first);
     assertThat(names.find("t")).contains(only);
     assertThat(names.find("b")).contains(stored.get("b"));
@@ -152,20 +152,20 @@ class PlanBuilderTest {
   }
 
   @Test
-  void anExtensionNeverShrinks() throws StorageFailure {
-    var change = new Change.ExtendVolume("a", 1024, Change.WithFileSystem.LEAVE);
-    assertThat(new Builder().extension(change, 512)).contains("extend 'a' to 1 KiB");
-    assertThat(new Builder().extension(change, 1024)).isEmpty();
-    assertThatThrownBy(() -> new Builder().extension(change, 2048))
+  void anExtensionNeverShrinks() throws StorageSystemException {
+    var change = new Change.ExtendVolume("a", 1024, Change.FileSystemResize.LEAVE);
+    assertThat(new Builder().describeExtension(change, 512)).contains("extend 'a' to 1 KiB");
+    assertThat(new Builder().describeExtension(change, 1024)).isEmpty();
+    assertThatThrownBy(() -> new Builder().describeExtension(change, 2048))
         .isInstanceOf(InvalidArgument.class);
   }
 
   @Test
-  void aRollbackWithoutSafetySnapshotWarns() throws StorageFailure {
+  void aRollbackWithoutSafetySnapshotWarns() throws StorageSystemException {
     var change = new Change.RollBack("a", snapshot("a", "s").uuid(), true, null);
     var builder = new Builder();
     builder.checkWritable(change.subject());
-    assertThat(builder.rollback(change, 512, 512)).isEqualTo("roll 'a' back to 's'");
+    assertThat(builder.describeRollback(change, 512, 512)).isEqualTo("roll 'a' back to 's'");
     assertThat(builder.build("test", change, "p", 1).plan().notes())
         .singleElement()
         .asString()
@@ -174,7 +174,7 @@ class PlanBuilderTest {
         .hasMessageContaining("is a snapshot");
   }
 
-  private VolumeRef snapshot(String volume, String name) throws StorageFailure {
+  private VolumeRef snapshot(String volume, String name) throws StorageSystemException {
     var naming = new Builder().newSnapshot(volume, name, Set.of());
     var snapshot =
         new VolumeRef("id-" + volume + name, naming.storedName(), true, volume, naming.tags());

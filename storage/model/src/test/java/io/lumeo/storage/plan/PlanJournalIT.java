@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -25,22 +25,22 @@ class PlanJournalIT {
   }
 
   private static String id(int second) {
-    return PlanId.at(Instant.ofEpochSecond(second), new Random(1)).text();
+    return PlanId.generate(Instant.ofEpochSecond(second), new Random(1)).text();
   }
 
-  private static PlanEntry<Step> entry(int second) {
+  private static PlanJournalEntry<Step> entry(int second) {
     List<String> none = List.of();
     var steps = List.of(new Plan.Step("trim it", none, none));
     var plan = new Plan(id(second), "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
-    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
-    return PlanEntry.begin(draft, Instant.EPOCH);
+    var draft = new ExecutablePlan<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    return PlanJournalEntry.begin(draft, Instant.EPOCH);
   }
 
   private record Step(List<String> requires, @Nullable String undo) {}
 
   /// Changing a file's owner requires root.
   @Test
-  void rootListsWhatTheUserOfAServerWroteAndGetsOnlyItsOwnSteps() throws Exception {
+  void rootListsAllPlansButLoadsOnlyItsOwn() throws Exception {
     Files.setAttribute(directory, "unix:uid", SERVER);
     var journal = journal(directory);
     for (int i = 1; i <= 3; i++) {
@@ -50,11 +50,11 @@ class PlanJournalIT {
     Files.setAttribute(directory.resolve(id(2) + ".json"), "unix:mode", 0664);
 
     assertThat(journal.unfinished()).hasSize(3);
-    assertThatThrownBy(() -> journal.toResume(id(1)))
-        .isInstanceOf(StorageFailure.Denied.class)
+    assertThatThrownBy(() -> journal.loadForResume(id(1)))
+        .isInstanceOf(StorageSystemException.Denied.class)
         .hasMessageContainingAll("the user who started it", "belongs to user " + SERVER);
-    assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("writable by other users");
-    assertThat(journal.toResume(id(3))).contains(entry(3));
+    assertThatThrownBy(() -> journal.loadForResume(id(2))).hasMessageContaining("writable by other users");
+    assertThat(journal.loadForResume(id(3))).contains(entry(3));
     assertThat(Files.getAttribute(directory.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
   }
 
@@ -67,6 +67,6 @@ class PlanJournalIT {
     assertThat(secret).hasBinaryContent(entry(1).encode());
 
     Files.createSymbolicLink(directory.resolve(id(1) + ".json"), secret);
-    assertThatThrownBy(() -> journal(directory).toResume(id(1))).hasMessageContaining("is a link");
+    assertThatThrownBy(() -> journal(directory).loadForResume(id(1))).hasMessageContaining("is a link");
   }
 }

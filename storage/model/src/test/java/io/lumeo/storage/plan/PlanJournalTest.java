@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,15 +27,15 @@ class PlanJournalTest {
   }
 
   private static String id(int second) {
-    return PlanId.at(Instant.ofEpochSecond(second), new Random(1)).text();
+    return PlanId.generate(Instant.ofEpochSecond(second), new Random(1)).text();
   }
 
-  private static PlanEntry<Step> entry(int second) {
+  private static PlanJournalEntry<Step> entry(int second) {
     List<String> none = List.of();
     var steps = List.of(new Plan.Step("trim it", none, none));
     var plan = new Plan(id(second), "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
-    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
-    return PlanEntry.begin(draft, Instant.EPOCH);
+    var draft = new ExecutablePlan<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    return PlanJournalEntry.begin(draft, Instant.EPOCH);
   }
 
   private record Step(List<String> requires, @Nullable String undo) {}
@@ -55,36 +55,36 @@ class PlanJournalTest {
           "id" : "               | "id" : "../       | is not a plan id
           """)
   void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
-      throws IOException, StorageFailure {
+      throws IOException, StorageSystemException {
     var journal = journal(directory);
     journal.write(entry(0));
-    assertThat(journal.unfinished()).containsExactly(entry(0).unfinished());
+    assertThat(journal.unfinished()).containsExactly(entry(0).toUnfinishedPlan());
 
     var file = directory.resolve(id(0) + ".json");
     Files.writeString(file, Files.readString(file).replace(intact, damaged));
 
     assertThatThrownBy(journal::unfinished)
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContainingAll(file.toString(), message, "move the file away");
   }
 
   @Test
-  void whatIsUnfinishedIsFoundAgainOldestFirst() throws StorageFailure {
+  void listsUnfinishedPlansOldestFirst() throws StorageSystemException {
     assertThat(journal(directory.resolve("none")).unfinished()).isEmpty();
     var written = List.of(entry(1), entry(2), entry(3));
     for (var entry : written) {
       journal(directory).write(entry);
     }
     assertThat(journal(directory).unfinished())
-        .isEqualTo(written.stream().map(PlanEntry::unfinished).toList());
-    assertThat(journal(directory).toResume(id(2))).contains(written.get(1));
-    assertThat(journal(directory).toResume(id(4))).isEmpty();
+        .isEqualTo(written.stream().map(PlanJournalEntry::toUnfinishedPlan).toList());
+    assertThat(journal(directory).loadForResume(id(2))).contains(written.get(1));
+    assertThat(journal(directory).loadForResume(id(4))).isEmpty();
   }
 
   @Test
-  void whatHasEndedIsKeptForAWhileAndNoLongerUnfinished() throws StorageFailure, IOException {
+  void movesFinishedPlansToABoundedHistory() throws StorageSystemException, IOException {
     for (int i = 0; i < 210; i++) {
-      journal(directory).write(entry(i).ended("done"));
+      journal(directory).write(entry(i).withEnding("done"));
     }
     assertThat(journal(directory).unfinished()).isEmpty();
     try (var files = Files.list(directory.resolve("ended"))) {
@@ -96,13 +96,13 @@ class PlanJournalTest {
   }
 
   @Test
-  void aTornFileIsSaidAloudAndAHalfWrittenOneIsNone() throws StorageFailure, IOException {
+  void reportsTornFilesAndIgnoresTemporaryOnes() throws StorageSystemException, IOException {
     journal(directory).write(entry(1));
     Files.writeString(directory.resolve(id(1) + ".json.new"), "1");
     assertThat(journal(directory).unfinished()).hasSize(1);
     Files.writeString(directory.resolve(id(1) + ".json"), "1");
     assertThatThrownBy(() -> journal(directory).unfinished())
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("cannot be read");
   }
 
@@ -110,7 +110,7 @@ class PlanJournalTest {
   void aJournalThatCannotBeWrittenStopsThePlan() throws IOException {
     var file = Files.writeString(directory.resolve("file"), "in the way");
     assertThatThrownBy(() -> journal(file).write(entry(1)))
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("nothing is changed");
   }
 }

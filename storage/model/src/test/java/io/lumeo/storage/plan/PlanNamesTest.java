@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.Ulid;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -21,19 +21,19 @@ class PlanNamesTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void aPlansNameTellsItsMomentAndSortsByIt(long seed) {
+  void planIdsEncodeAndSortByTime(long seed) {
     var random = new Random(seed);
     var early = Instant.ofEpochMilli(random.nextLong(1L << 47));
     var late = early.plusMillis(1 + random.nextInt(1_000_000));
-    var first = PlanId.at(early, random);
-    assertThat(first.moment()).isEqualTo(early);
-    assertThat(first.text()).isLessThan(PlanId.at(late, random).text());
-    assertThat(first.brief()).hasSize(8).isLowerCase();
+    var first = PlanId.generate(early, random);
+    assertThat(first.timestamp()).isEqualTo(early);
+    assertThat(first.text()).isLessThan(PlanId.generate(late, random).text());
+    assertThat(first.shortId()).hasSize(8).isLowerCase();
     assertThat(new PlanId(first.toString())).isEqualTo(first);
   }
 
   @Test
-  void theNextNameIsTheOneThatSortsRightAfter() {
+  void theNextIdSortsImmediatelyAfter() {
     var first = "01KDVDNA00" + "0".repeat(13) + "1ZZ";
     assertThat(new Ulid(first).next().text()).isEqualTo("01KDVDNA00" + "0".repeat(13) + "200");
     assertThat(new Ulid(first).next().next().text()).endsWith("201");
@@ -43,16 +43,16 @@ class PlanNamesTest {
   }
 
   @Test
-  void whatIsNoNameOfAPlanIsNone() {
+  void rejectsInvalidPlanIds() {
     for (var bad :
         List.of("", "../../etc/passwd", "8".repeat(26), "0".repeat(25), "I".repeat(26))) {
-      assertThat(PlanId.isOne(bad)).isFalse();
+      assertThat(PlanId.isValid(bad)).isFalse();
       assertThatThrownBy(() -> new PlanId(bad)).isInstanceOf(IllegalArgumentException.class);
     }
   }
 
   @Test
-  void sizesAreSaidInTheLargestUnitThatFits() {
+  void formatsSizesInTheLargestUnit() {
     assertThat(HumanFormat.bytes(0)).isEqualTo("0 B");
     assertThat(HumanFormat.bytes(512)).isEqualTo("512 B");
     assertThat(HumanFormat.bytes(44L << 20)).isEqualTo("44 MiB");
@@ -61,34 +61,34 @@ class PlanNamesTest {
   }
 
   @Test
-  void tagsTellOriginsPlansAndTheTrash() {
-    var id = PlanId.at(NOW, new Random(1));
+  void tagsRecordOriginsPlansAndTrash() {
+    var id = PlanId.generate(NOW, new Random(1));
     var tags =
         List.of(
-            OwnTags.run(id),
-            OwnTags.origin("uuid"),
-            OwnTags.trash("name"),
-            OwnTags.trashUntil(NOW),
+            VolumeTags.planTag(id),
+            VolumeTags.origin("uuid"),
+            VolumeTags.trash("name"),
+            VolumeTags.trashUntil(NOW),
             "policy");
-    assertThat(OwnTags.runIn(tags)).contains(id.text());
-    assertThat(OwnTags.originIn(tags)).contains("uuid");
-    assertThat(OwnTags.trashedNameIn(tags)).contains("name");
-    assertThat(OwnTags.trashedUntilIn(tags)).contains(NOW);
-    assertThat(OwnTags.without(tags)).containsExactly("policy");
+    assertThat(VolumeTags.planIdIn(tags)).contains(id.text());
+    assertThat(VolumeTags.originIn(tags)).contains("uuid");
+    assertThat(VolumeTags.trashedNameIn(tags)).contains("name");
+    assertThat(VolumeTags.trashedUntilIn(tags)).contains(NOW);
+    assertThat(VolumeTags.withoutReserved(tags)).containsExactly("policy");
   }
 
   @Test
-  void whatOthersWroteInATagOfOursIsNoInstant() {
-    assertThat(OwnTags.trashedUntilIn(List.of("lumeo.trash-until=soon"))).isEmpty();
-    assertThat(OwnTags.trashedNameIn(List.of("trash=x"))).isEmpty();
+  void ignoresMalformedTimestampTags() {
+    assertThat(VolumeTags.trashedUntilIn(List.of("lumeo.trash-until=soon"))).isEmpty();
+    assertThat(VolumeTags.trashedNameIn(List.of("trash=x"))).isEmpty();
   }
 
   @Test
-  void nobodySetsByHandWhatLumeoKnowsItsOwnBy() {
-    assertThatCode(() -> OwnTags.checkNotReserved(List.of("lumeo.policy=daily", "mine")))
+  void rejectsReservedTags() {
+    assertThatCode(() -> VolumeTags.checkNotReserved(List.of("lumeo.policy=daily", "mine")))
         .doesNotThrowAnyException();
-    for (var tag : List.of(OwnTags.MANAGED, OwnTags.VERIFY, OwnTags.origin("u"), "lumeo.run=x")) {
-      assertThatThrownBy(() -> OwnTags.checkNotReserved(List.of("mine", tag)))
+    for (var tag : List.of(VolumeTags.MANAGED, VolumeTags.VERIFY, VolumeTags.origin("u"), "lumeo.run=x")) {
+      assertThatThrownBy(() -> VolumeTags.checkNotReserved(List.of("mine", tag)))
           .isInstanceOf(Refused.class)
           .hasMessageContaining(tag);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.time.Instant;
 import java.util.SortedSet;
@@ -44,6 +44,6 @@ public record VolumeInfo(
   /// [#origin] changes with a rollback and is unknown for a copy.
   public VolumeRef ref() {
     return new VolumeRef(
-        uuid, name, snapshot, OwnTags.originIn(tags).orElse(snapshot ? origin : null), tags);
+        uuid, name, snapshot, VolumeTags.originIn(tags).orElse(snapshot ? origin : null), tags);
   }
 }

@@ -1,0 +1,136 @@
+package io.lumeo.copies;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// Transfers a delta to a copy in batches. After an interruption, checksums show which batches have
+/// arrived. [SnapshotCopyVerifier] checks the result.
+///
+/// @param snapshot the UUID of the snapshot on `source`
+/// @param copy the UUID of the copy on `target`
+/// @param targetSpace checks free space
+record DeltaTransfer(
+    StorageSystem source,
+    String snapshot,
+    StorageSystem target,
+    String copy,
+    TargetSpaceChecker targetSpace,
+    ProgressMonitor progress) {
+  /// The largest batch: the unit of verification and retransmission.
+  static final long BATCH_BYTES = 1L << 30;
+
+  /// The maximum number of extents per batch, which a host maps as one temporary device.
+  static final int BATCH_EXTENTS = 2048;
+
+  /// Transfers the missing batches and reports progress.
+  ///
+  /// @param resuming whether an earlier attempt may have transferred some batches
+  /// @return bytes transferred
+  long transfer(SnapshotDelta delta, boolean resuming) throws StorageSystemException {
+    for (var batch : batches(delta.emptied())) {
+      try (var to = target.open(copy, batch, true)) {
+        to.zero();
+      }
+    }
+    long transferred = 0;
+    long done = 0;
+    boolean alreadyCopied = resuming;
+    for (var batch : batches(delta.written())) {
+      try (var from = source.open(snapshot, batch, false);
+          var to = target.open(copy, batch, true)) {
+        // Batches go in order, so after the first missing one no checksum needs to be read.
+        alreadyCopied = alreadyCopied && Arrays.equals(from.digest(), to.digest());
+        if (!alreadyCopied) {
+          targetSpace.checkNow(batch);
+          transfer(from, to, done, delta.bytes());
+          transferred += from.sizeBytes();
+        }
+        done += from.sizeBytes();
+      }
+    }
+    progress.report("copy", done, delta.bytes());
+    return transferred;
+  }
+
+  /// Reads the next buffer while the current one is written.
+  private void transfer(VolumeRangeChannel from, VolumeRangeChannel to, long before, long total)
+      throws StorageSystemException {
+
+    try (var reader = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+      var next = reader.submit(() -> read(from, 0));
+      for (long at = 0; at < from.sizeBytes(); ) {
+        progress.report("copy", before + at, total);
+        if (progress.isCancelled()) {
+          throw new Cancelled(
+              ("the copy was cancelled after %s of %s; the next attempt resumes from the"
+                  + " last complete batch of up to %s")
+                  .formatted(
+                      HumanFormat.bytes(before + at), HumanFormat.bytes(total), HumanFormat.bytes(BATCH_BYTES)));
+        }
+        var buffer = await(next);
+        long nextOffset = at + buffer.remaining();
+        if (nextOffset < from.sizeBytes()) {
+          next = reader.submit(() -> read(from, nextOffset));
+        }
+
+        to.write(at, buffer);
+        at = nextOffset;
+      }
+    }
+  }
+
+  private static ByteBuffer read(VolumeRangeChannel from, long at) throws StorageSystemException {
+    return from.read(at, (int) Math.min(VolumeRangeChannel.MAX_IO_BYTES, from.sizeBytes() - at));
+  }
+
+  static <T> T await(Future<T> result) throws StorageSystemException {
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StorageSystemException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled("the copy was interrupted; the next attempt resumes it");
+    }
+  }
+
+  /// Batches the extents.
+  static List<List<VolumeRange>> batches(List<VolumeRange> extents) {
+    var batches = new ArrayList<List<VolumeRange>>();
+    var batch = new ArrayList<VolumeRange>();
+    long remainingBytes = BATCH_BYTES;
+    for (var extent : extents) {
+      for (long at = extent.offset(); at < extent.end(); ) {
+        var part = new VolumeRange(at, Math.min(remainingBytes, extent.end() - at));
+        batch.add(part);
+        remainingBytes -= part.lengthBytes();
+        at = part.end();
+        if (remainingBytes == 0 || batch.size() == BATCH_EXTENTS) {
+          batches.add(List.copyOf(batch));
+          batch.clear();
+          remainingBytes = BATCH_BYTES;
+        }
+      }
+    }
+    if (!batch.isEmpty()) {
+      batches.add(List.copyOf(batch));
+    }
+    return batches;
+  }
+}

@@ -1,0 +1,14 @@
+package io.lumeo.copies;
+
+import java.util.SortedSet;
+
+/// A request to copy a snapshot.
+///
+/// @param snapshot its UUID on the source
+/// @param pool the UUID of the target pool
+/// @param name the name of the copy
+/// @param tags tags for the copy, in addition to those that identify its source
+/// @param holder the name of the hold that keeps the source snapshot as the next base: letters,
+///     digits and `_+.-`
+public record SnapshotCopyRequest(
+    String snapshot, String pool, String name, SortedSet<String> tags, String holder) {}

@@ -1,0 +1,170 @@
+package io.lumeo.copies;
+
+import static io.lumeo.storage.content.VolumeRange.subtract;
+import static io.lumeo.storage.content.VolumeRange.union;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.Sha256;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+
+/// Compares copies with their source snapshots by checksums that each system computes itself.
+///
+/// A range is skipped only if block mappings show it equal: it is a hole on both sides, or both
+/// sides still share it with a pair that is known to be equal. A copy may be larger than its
+/// source, as some systems round sizes up; the excess must read as zeroes.
+record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, ProgressMonitor progress) {
+
+  /// Whether a copy equals its source.
+  ///
+  /// @param equal a pair of the same volume that is known to be equal; without one, all data is
+  ///   read
+  boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal) throws StorageSystemException {
+    return matches(pair, equal, List.of());
+  }
+
+  /// @param unmodified further ranges that are known to be equal
+  private boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> base, List<VolumeRange> unmodified)
+      throws StorageSystemException {
+    var snapshot = pair.snapshot();
+    var copy = pair.copy();
+    if (!sizesMatch(pair)) {
+      return false;
+    }
+    int sectorBytes = target.sectorBytes(copy.pool());
+    var onSource =
+        source
+            .delta(snapshot.uuid(), base.map(it -> it.snapshot().uuid()).orElse(null))
+            .alignedTo(sectorBytes, snapshot.sizeBytes());
+    var onTarget = changesOf(copy, base).alignedTo(sectorBytes, copy.sizeBytes());
+
+    // Where only the copy has changed, as in the rest of a larger block, it must equal its base.
+    var onlyOnTarget =
+        subtract(union(onTarget.written(), onTarget.emptied()), union(onSource.written(), onSource.emptied()));
+    var asBase = VolumeRange.normalize(onlyOnTarget, base.map(it -> it.copy().sizeBytes()).orElse(0L));
+    var zeroes = subtract(union(onSource.emptied(), subtract(onlyOnTarget, asBase)), onTarget.emptied());
+    return checksumsMatch(source, snapshot, copy, subtract(onSource.written(), unmodified))
+        && (base.isEmpty() || checksumsMatch(target, base.get().copy(), copy, asBase))
+        && ZeroRangeVerifier.readsAsZeroes(target, copy.uuid(), subtract(zeroes, unmodified));
+  }
+
+  /// A copy may be rounded up by less than one allocation unit of its pool or volume group.
+  private boolean sizesMatch(SnapshotCopyPair pair) throws StorageSystemException {
+    long excessBytes = pair.copy().sizeBytes() - pair.snapshot().sizeBytes();
+    if (excessBytes <= 0) {
+      return excessBytes == 0;
+    }
+    var onTarget = target.basicInventory();
+    var pool = onTarget.pool(pair.copy().pool());
+    return Stream.concat(pool.stream(), pool.map(Pool::parent).flatMap(onTarget::pool).stream())
+        .anyMatch(level -> excessBytes < level.unitBytes());
+  }
+
+  private SnapshotDelta changesOf(Volume copy, Optional<SnapshotCopyPair> base) throws StorageSystemException {
+    try {
+      return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
+    } catch (StorageSystemException.Refused _) {
+      // LVM refuses while its metadata is nearly full. Reading everything gives the same result.
+      return new SnapshotDelta(List.of(new VolumeRange(0, copy.sizeBytes())), List.of());
+    }
+  }
+
+  /// Whether a pair that was equal when the copy was completed still is. Finds every write and
+  /// discard on either side, but not damage below the storage system.
+  boolean stillMatches(SnapshotCopyPair pair) throws StorageSystemException {
+    var onSource = source.unmodifiedExtents(pair.snapshot().uuid());
+    var onTarget = target.unmodifiedExtents(pair.copy().uuid());
+    var recorded = VolumeTags.fingerprintIn(pair.copy().tags());
+    if (covers(onSource, pair.snapshot())) {
+      if (onSource.equals(onTarget) && covers(onTarget, pair.copy())) {
+        return true;
+      }
+      if (recorded.isPresent() && recorded.get().equals(fingerprint(pair, onTarget))) {
+        return true;
+      }
+    }
+    return matches(pair, Optional.empty(), VolumeRange.intersect(onSource, onTarget));
+  }
+
+  /// A checksum of a sealed copy with which [#stillMatches] need not read an immutable source
+  /// again. Ceph would stream a whole image for a few ranges. Empty unless only the copy can be
+  /// modified.
+  Optional<String> fingerprint(SnapshotCopyPair pair) throws StorageSystemException {
+    if (!covers(source.unmodifiedExtents(pair.snapshot().uuid()), pair.snapshot())) {
+      return Optional.empty();
+    }
+    var unmodified = target.unmodifiedExtents(pair.copy().uuid());
+    return covers(unmodified, pair.copy())
+        ? Optional.empty()
+        : Optional.of(fingerprint(pair, unmodified));
+  }
+
+  /// Unmodified ranges can only shrink, so their total length identifies them.
+  private String fingerprint(SnapshotCopyPair pair, List<VolumeRange> unmodified) throws StorageSystemException {
+    var copy = pair.copy();
+    var digest = Sha256.newDigest();
+    digest.update(bytes(pair.snapshot().sizeBytes(), copy.sizeBytes(), VolumeRange.totalBytes(unmodified)));
+    for (var batch :
+        DeltaTransfer.batches(subtract(target.delta(copy.uuid(), null).written(), unmodified))) {
+      checkNotCancelled(copy);
+      batch.forEach(range -> digest.update(bytes(range.offset(), range.end())));
+      try (var parts = target.open(copy.uuid(), batch, false)) {
+        digest.update(parts.digest());
+      }
+    }
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  private static ByteBuffer bytes(long... values) {
+    var bytes = ByteBuffer.allocate(values.length * Long.BYTES);
+    bytes.asLongBuffer().put(values);
+    return bytes;
+  }
+
+  private static boolean covers(List<VolumeRange> ranges, Volume volume) {
+    return VolumeRange.totalBytes(ranges) == volume.sizeBytes();
+  }
+
+  /// Both volumes are read at the same time.
+  private boolean checksumsMatch(
+      StorageSystem system, Volume reference, Volume copy, List<VolumeRange> ranges)
+      throws StorageSystemException {
+    long total = VolumeRange.totalBytes(ranges);
+    long done = 0;
+    for (var batch : DeltaTransfer.batches(ranges)) {
+      progress.report("verify", done, total);
+      checkNotCancelled(copy);
+      try (var expected = system.open(reference.uuid(), batch, false);
+          var actual = target.open(copy.uuid(), batch, false);
+          var reader = Executors.newVirtualThreadPerTaskExecutor()) {
+        var checksum = reader.submit(expected::digest);
+        if (!Arrays.equals(actual.digest(), DeltaTransfer.await(checksum))) {
+          return false;
+        }
+      }
+      done += VolumeRange.totalBytes(batch);
+      progress.report("verify", done, total);
+    }
+    return true;
+  }
+
+  private void checkNotCancelled(Volume copy) throws StorageSystemException.Cancelled {
+    if (progress.isCancelled()) {
+      throw new StorageSystemException.Cancelled(
+          "the comparison of %s with its source was cancelled; run the command again"
+              .formatted(copy.name()));
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.lumeo.copies;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.VolumeRange;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/// Checks free space in the target pool before writing, since a full pool stops every volume in it
+/// and other clients write there too.
+///
+/// @param system the target system
+/// @param pool the pool's state when the copy was planned
+public record TargetSpaceChecker(StorageSystem system, Pool pool) {
+
+  /// Checks the extents against the free space at planning time. Those figures may be seconds old,
+  /// so a shortage is confirmed with a fresh inventory.
+  ///
+  /// @throws OutOfSpace if the extents do not fit
+  public void check(List<VolumeRange> extents) throws StorageSystemException {
+    if (requiredBytes(extents) > pool.data().freeBytes()) {
+      check(extents, system.inventory().pool(pool.uuid()).orElse(pool).data());
+    }
+  }
+
+  /// Checks the extents against the current free space.
+  ///
+  /// @throws OutOfSpace if they do not fit
+  public void checkNow(List<VolumeRange> extents) throws StorageSystemException {
+    var now =
+        system.usage().stream()
+            .filter(sample -> sample.uuid().equals(pool.uuid()))
+            .map(UsageSample::data)
+            .filter(Objects::nonNull)
+            .findFirst();
+    check(extents, now.orElse(pool.data()));
+  }
+
+  /// Assumes default volume options, with which copies are created.
+  private long requiredBytes(List<VolumeRange> extents) {
+    return VolumeRange.coveredBytes(extents, pool.unitBytes()) * pool.traits().replicasFor(Map.of());
+  }
+
+  private void check(List<VolumeRange> extents, SpaceUsage data) throws OutOfSpace {
+    long requiredBytes = requiredBytes(extents);
+    long missing = requiredBytes - data.freeBytes();
+    if (missing > 0) {
+      throw new OutOfSpace(
+          "the copy needs up to %s, but %s on %s has only %s free; %s more is needed"
+              .formatted(
+                  HumanFormat.bytes(requiredBytes),
+                  pool.name(),
+                  system.name(),
+                  HumanFormat.bytes(data.freeBytes()),
+                  HumanFormat.bytes(missing)),
+          missing);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.copies.buckets.ObjectStore.ObjectSummary;
+import io.lumeo.storage.StorageSystemException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// An object store in memory, with a clock that a test moves and a hook around each call.
+final class InMemoryObjectStore implements ObjectStore, InstantSource {
+  private final Map<String, StoredObject> objects = new ConcurrentSkipListMap<>();
+  private volatile Instant now = Instant.parse("2026-03-01T12:00:00Z");
+  private volatile Hook hook = _ -> {};
+
+  private record StoredObject(byte[] content, Instant at) {}
+
+  /// Receives `put KEY` before the call takes effect, and `did put KEY` afterwards.
+  interface Hook {
+    void at(String call) throws StorageSystemException;
+  }
+
+  void always(Hook wanted) {
+    hook = wanted;
+  }
+
+  /// Runs an action at the first call with this prefix.
+  void once(String beginning, Hook wanted) {
+    var done = new AtomicBoolean();
+    hook =
+        call -> {
+          if (call.startsWith(beginning) && !done.getAndSet(true)) {
+            wanted.at(call);
+          }
+        };
+  }
+
+  void advance(Duration time) {
+    now = now.plus(time);
+  }
+
+  List<String> keys(String prefix) {
+    return objects.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
+  }
+
+  @Override
+  public Instant instant() {
+    return now;
+  }
+
+  @Override
+  public String name() {
+    return "s3://memory";
+  }
+
+  @Override
+  public void put(String key, byte[] content) throws StorageSystemException {
+    hook.at("put " + key);
+    objects.put(key, new StoredObject(content.clone(), now));
+    hook.at("did put " + key);
+  }
+
+  @Override
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+    hook.at("get " + key);
+    var content = Optional.ofNullable(objects.get(key)).map(one -> one.content().clone());
+    if (content.isPresent() && content.get().length > maxBytes) {
+      throw new StorageSystemException.Damaged(key + " is too large");
+    }
+    return content;
+  }
+
+  @Override
+  public List<ObjectSummary> list(String prefix) throws StorageSystemException {
+    hook.at("list " + prefix);
+    return objects.entrySet().stream()
+        .filter(one -> one.getKey().startsWith(prefix))
+        .map(one -> new ObjectSummary(one.getKey(), one.getValue().content().length, one.getValue().at()))
+        .toList();
+  }
+
+  @Override
+  public void delete(String key) throws StorageSystemException {
+    hook.at("delete " + key);
+    objects.remove(key);
+    hook.at("did delete " + key);
+  }
+}

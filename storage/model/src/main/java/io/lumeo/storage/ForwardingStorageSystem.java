@@ -1,0 +1,191 @@
+package io.lumeo.storage;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Base class for decorators: delegates every call to another [StorageSystem].
+public abstract class ForwardingStorageSystem implements StorageSystem {
+  /// The delegate.
+  protected final StorageSystem system;
+
+  protected ForwardingStorageSystem(StorageSystem system) {
+    this.system = system;
+  }
+
+  /// A call that is forwarded.
+  @FunctionalInterface
+  public interface Operation<T> {
+    /// Performs the call on `system`.
+    ///
+    /// @throws StorageSystemException if the call fails
+    T apply(StorageSystem system) throws StorageSystemException;
+  }
+
+  /// Passes a call on to the delegate. A subclass may choose another system for each call.
+  ///
+  /// @throws StorageSystemException if the call fails
+  protected <T> T forward(Operation<T> operation) throws StorageSystemException {
+    return operation.apply(system);
+  }
+
+  @Override
+  public String name() {
+    return system.name();
+  }
+
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    return forward(target -> target.inventory());
+  }
+
+  @Override
+  public boolean isInventoryCheap() {
+    return system.isInventoryCheap();
+  }
+
+  @Override
+  public Inventory basicInventory() throws StorageSystemException {
+    return forward(target -> target.basicInventory());
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+    return forward(target -> target.diagnose(advisors));
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    return system.keepOpen();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+    return forward(target -> target.details(uuid));
+  }
+
+  @Override
+  public boolean isInUse(String volume) throws StorageSystemException {
+    return forward(target -> target.isInUse(volume));
+  }
+
+  @Override
+  public List<UsageSample> usage() throws StorageSystemException {
+    return forward(target -> target.usage());
+  }
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    return forward(target -> target.snapshotSpace(pool));
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    return forward(target -> target.exclusiveBytes(volumes, progress));
+  }
+
+  @Override
+  public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
+    return forward(target -> target.explain(volume));
+  }
+
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    return system.extension(type);
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+    return forward(target -> target.delta(snapshot, base));
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
+    return forward(target -> target.delta(snapshot, base, begin, limit));
+  }
+
+  @Override
+  public int sectorBytes(String pool) throws StorageSystemException {
+    return forward(target -> target.sectorBytes(pool));
+  }
+
+  @Override
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+    return forward(target -> target.unmodifiedExtents(snapshot));
+  }
+
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    return forward(target -> target.open(volume, parts, writable));
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    return forward(target -> target.plan(change));
+  }
+
+  @Override
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
+    return forward(target -> target.planFromCachedState(change));
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    return forward(target -> target.preview(change));
+  }
+
+  @Override
+  public boolean recordsChanges() {
+    return system.recordsChanges();
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return forward(target -> target.apply(plan, progress));
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    return forward(target -> target.unfinishedPlans());
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+    return forward(target -> target.unfinishedPlans(seen));
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    return forward(target -> target.resume(plan, progress));
+  }
+
+  @Override
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    return forward(target -> target.undo(plan, progress));
+  }
+
+  @Override
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+    return forward(target -> target.inspect(request, progress));
+  }
+}

@@ -1,0 +1,39 @@
+package io.lumeo.storage;
+
+/// An operation a pool or volume supports.
+public enum StorageCapability {
+  /// Snapshots that share blocks with their origin and need no size.
+  THIN_SNAPSHOT,
+  /// Snapshots with a copy-on-write store of their own, which can overflow.
+  CLASSIC_SNAPSHOT,
+  /// The volume can grow while in use.
+  EXTEND_ONLINE,
+  /// The pool's data can grow.
+  EXTEND_DATA,
+  /// The pool's metadata can grow.
+  EXTEND_METADATA,
+  /// Devices can be added to the pool.
+  ADD_DEVICES,
+  /// A snapshot can replace its origin's content.
+  ROLL_BACK,
+  /// A snapshot can become a new writable volume.
+  CLONE,
+  /// Blocks that a file system has freed return to the pool.
+  TRIM,
+  /// Deleted volumes are retained for a time.
+  TRASH,
+  /// The volume can shrink.
+  SHRINK,
+  /// A volume's use of pool space can be limited.
+  QUOTA,
+  /// A new volume can read its unwritten ranges from a file or device.
+  EXTERNAL_ORIGIN,
+  /// The system can extend the pool automatically.
+  AUTO_EXTEND,
+  /// The system can break down the volume's space usage and predict the effect of operations.
+  EXPLAIN,
+  /// The pool spans several nodes, which can be listed and administered.
+  NODES,
+  /// Volumes in all pools of the system with this capability can be snapshotted atomically.
+  CROSS_POOL_SNAPSHOTS
+}

@@ -1,0 +1,144 @@
+package io.lumeo.storage.content;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ZeroMode;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+
+/// Ranges of a volume that is open as a [BlockDevice]. Checksums are computed in this process. Not
+/// thread-safe.
+public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
+
+  private final String volume;
+  private final BlockDevice device;
+  private final Closeable pool;
+  private final List<VolumeRange> extents;
+  private final long sizeBytes;
+  private boolean written;
+
+  /// @param volume its name, for messages
+  /// @param pool the open pool that contains the volume; closed after the device
+  public BlockDeviceRangeChannel(String volume, BlockDevice device, Closeable pool, List<VolumeRange> extents) {
+    this.volume = volume;
+    this.device = device;
+    this.pool = pool;
+    this.extents = List.copyOf(extents);
+    this.sizeBytes = VolumeRange.totalBytes(extents);
+  }
+
+  /// Checks that only incomplete copies are opened for writing.
+  ///
+  /// @throws StorageSystemException.Refused if write access is requested for any other volume
+  public static void checkAccess(String volume, Collection<String> tags, boolean writable)
+      throws StorageSystemException.Refused {
+    if (writable && !VolumeTags.isIncompleteCopy(tags)) {
+      throw new StorageSystemException.Refused(
+          "cannot write to '%s': it is not an incomplete copy"
+              .formatted(volume));
+    }
+  }
+
+  @Override
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  @Override
+  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+    var bytes = ByteBuffer.allocate(lengthBytes);
+    var segment = MemorySegment.ofBuffer(bytes);
+    forEach(
+        "read",
+        position,
+        lengthBytes,
+        (offset, done, length) -> device.read(offset, segment.asSlice(done, length)));
+    return bytes;
+  }
+
+  @Override
+  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+    var segment = MemorySegment.ofBuffer(bytes);
+    written = true;
+    forEach(
+        "write to",
+        position,
+        segment.byteSize(),
+        (offset, done, length) -> device.write(offset, segment.asSlice(done, length)));
+  }
+
+  @Override
+  public void zero() throws StorageSystemException {
+    written = true;
+    forEach(
+        "zero",
+        0,
+        sizeBytes,
+        (offset, _, length) -> device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH));
+  }
+
+  @Override
+  public byte[] digest() throws StorageSystemException {
+    flush();
+    var digest = new PaddedDigest();
+    for (long at = 0; at < sizeBytes; at += MAX_IO_BYTES) {
+      digest.update(read(at, (int) Math.min(MAX_IO_BYTES, sizeBytes - at)));
+    }
+    return digest.finish();
+  }
+
+  private void flush() throws StorageSystemException {
+    if (written) {
+      try {
+        device.flush();
+      } catch (IOException e) {
+        throw failure("flush", e);
+      }
+      written = false;
+    }
+  }
+
+  @Override
+  public void close() throws StorageSystemException {
+    try (pool;
+        device) {
+      flush();
+    } catch (IOException e) {
+      throw failure("close", e);
+    }
+  }
+
+  private interface RangeAction {
+    /// @param offset the offset in the volume
+    /// @param done the bytes of the range that precede it
+    void apply(long offset, long done, long lengthBytes) throws IOException;
+  }
+
+  /// Applies an action to each extent that overlaps a range of the concatenated data.
+  private void forEach(String verb, long position, long lengthBytes, RangeAction action)
+      throws StorageSystemException {
+    try {
+      long begin = 0;
+      for (var extent : extents) {
+        long from = Math.max(position, begin);
+        long to = Math.min(position + lengthBytes, begin + extent.lengthBytes());
+        if (from < to) {
+          action.apply(extent.offset() + from - begin, from - position, to - from);
+        }
+        begin += extent.lengthBytes();
+      }
+    } catch (IOException e) {
+      throw failure(verb, e);
+    }
+  }
+
+  private StorageSystemException failure(String verb, IOException failure) {
+    return IoExceptionMapper.map("%s '%s'".formatted(verb, volume), failure);
+  }
+}

@@ -1,0 +1,92 @@
+package io.lumeo.storage.content;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// A byte range of a volume.
+public record VolumeRange(long offset, long lengthBytes) {
+
+  public VolumeRange {
+    if (offset < 0 || lengthBytes <= 0) {
+      throw new IllegalArgumentException(
+          "invalid range: %d+%d".formatted(offset, lengthBytes));
+    }
+  }
+
+  /// The exclusive end offset.
+  public long end() {
+    return offset + lengthBytes;
+  }
+
+  /// The total length of the ranges.
+  public static long totalBytes(List<VolumeRange> extents) {
+    return extents.stream().mapToLong(VolumeRange::lengthBytes).sum();
+  }
+
+  /// The space that the ranges use when allocated in whole units.
+  ///
+  /// @param extents ascending and disjoint
+  public static long coveredBytes(List<VolumeRange> extents, long unitBytes) {
+    long units = 0;
+    long endUnit = 0;
+    for (var extent : extents) {
+      long first = Math.max(endUnit, extent.offset / unitBytes);
+      endUnit = Math.ceilDiv(extent.end(), unitBytes);
+      units += endUnit - first;
+    }
+    return units * unitBytes;
+  }
+
+  /// Sorts the extents, merges neighbors and clips them to the volume's size.
+  ///
+  /// @param extents which do not overlap
+  public static List<VolumeRange> normalize(List<VolumeRange> extents, long volumeBytes) {
+    var merged = new ArrayList<VolumeRange>();
+    for (var next : extents.stream().sorted((a, b) -> Long.compare(a.offset, b.offset)).toList()) {
+      var last = merged.isEmpty() ? null : merged.getLast();
+      if (next.offset >= volumeBytes) {
+        break;
+      }
+      long end = Math.min(next.end(), volumeBytes);
+      if (last != null && last.end() == next.offset) {
+        merged.set(merged.size() - 1, new VolumeRange(last.offset, end - last.offset));
+      } else {
+        merged.add(new VolumeRange(next.offset, end - next.offset));
+      }
+    }
+    return merged;
+  }
+
+  /// The ranges of `all` that are not in `others`. Both are in ascending order.
+  public static List<VolumeRange> subtract(List<VolumeRange> all, List<VolumeRange> others) {
+    var rest = new ArrayList<VolumeRange>();
+    int next = 0;
+    for (var extent : all) {
+      long at = extent.offset();
+      while (at < extent.end()) {
+        while (next < others.size() && others.get(next).end() <= at) {
+          next++;
+        }
+        long until =
+            next < others.size() ? Math.min(extent.end(), others.get(next).offset()) : extent.end();
+        if (until > at) {
+          rest.add(new VolumeRange(at, until - at));
+        }
+        at = until == extent.end() ? until : others.get(next).end();
+      }
+    }
+    return rest;
+  }
+
+  /// The ranges that are in both lists, which are in ascending order.
+  public static List<VolumeRange> intersect(List<VolumeRange> first, List<VolumeRange> second) {
+    return subtract(first, subtract(first, second));
+  }
+
+  /// The ranges that are in either list. Each is in ascending order and free of overlaps.
+  public static List<VolumeRange> union(List<VolumeRange> first, List<VolumeRange> second) {
+    var all = new ArrayList<>(first);
+    all.addAll(subtract(second, first));
+    return normalize(all, Long.MAX_VALUE);
+  }
+}

@@ -1,0 +1,42 @@
+package io.lumeo.storage.content;
+
+import io.lumeo.storage.StorageSystemException;
+import java.nio.ByteBuffer;
+
+/// A channel that presents ranges of one volume as a contiguous byte sequence, for copying to
+/// another system. Not thread-safe.
+public interface VolumeRangeChannel extends AutoCloseable {
+  /// The maximum size of one read or write.
+  int MAX_IO_BYTES = 4 << 20;
+
+  /// The total length of the ranges.
+  long sizeBytes();
+
+  /// Reads data.
+  ///
+  /// @param position the offset in the concatenated ranges
+  /// @param lengthBytes at most [#MAX_IO_BYTES], and not beyond the end
+  /// @throws StorageSystemException if the read fails
+  ByteBuffer read(long position, int lengthBytes) throws StorageSystemException;
+
+  /// Writes data, which is durable once [#digest] or [#close] has returned.
+  ///
+  /// @param position the offset in the concatenated ranges
+  /// @param bytes at most [#MAX_IO_BYTES], and not beyond the end
+  /// @throws StorageSystemException if the write fails
+  void write(long position, ByteBuffer bytes) throws StorageSystemException;
+
+  /// Zeroes all ranges, and frees their space where possible.
+  ///
+  /// @throws StorageSystemException if the volume cannot be written
+  void zero() throws StorageSystemException;
+
+  /// The [PaddedDigest] of the stored data, computed on the system that holds it.
+  ///
+  /// @throws StorageSystemException if the data cannot be flushed or read
+  byte[] digest() throws StorageSystemException;
+
+  /// Releases the volume and restores its activation state.
+  @Override
+  void close() throws StorageSystemException;
+}

@@ -1,0 +1,28 @@
+package io.lumeo.storage.plan;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import java.util.Optional;
+
+/// The audit verb and reason of the plan that this thread is applying. A driver whose server
+/// [records changes][StorageSystem#recordsChanges] forwards them, since the plan alone does not
+/// distinguish a hold from other tags, or a scheduled snapshot from a manual one.
+///
+/// @param verb `snapshot.hold`
+/// @param reason who requested the change, and why
+public record ChangeAuditContext(String verb, String reason) {
+  private static final ScopedValue<ChangeAuditContext> CURRENT = ScopedValue.newInstance();
+
+  /// The current context; empty if the change itself is sufficient for the audit record.
+  public static Optional<ChangeAuditContext> current() {
+    return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
+  }
+
+  /// Applies a plan with this as the [current][#current] context.
+  ///
+  /// @throws StorageSystemException if applying the plan fails
+  public PlanOutcome apply(StorageSystem system, Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return ScopedValue.where(CURRENT, this).call(() -> system.apply(plan, progress));
+  }
+}
