@@ -20,5 +20,5 @@ module io.lumeo.cluster.node {
 
   exports io.lumeo.cluster.node;
 
-  uses io.lumeo.cluster.network.Consensus;
+  uses io.lumeo.cluster.network.ConsensusProvider;
 }

@@ -7,7 +7,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.server.cluster.ClusterDrillCommand;
 import io.lumeo.server.cluster.ClusterExportMasterCommand;
 import io.lumeo.server.cluster.ClusterInitCommand;
@@ -110,11 +110,11 @@ public final class Main {
         new Entry(
             "cluster master",
             "Run a master, which stores the cluster's metadata.",
-            () -> new NodeCommand(Peer.Role.MASTER, stop)),
+            () -> new NodeCommand(PeerIdentity.Role.MASTER, stop)),
         new Entry(
             "cluster datanode",
             "Run a datanode, which stores replicas.",
-            () -> new NodeCommand(Peer.Role.DATANODE, stop)),
+            () -> new NodeCommand(PeerIdentity.Role.DATANODE, stop)),
         new Entry(
             "cluster verify",
             "Check the datanodes on this machine for damage.",
@@ -122,6 +122,6 @@ public final class Main {
         new Entry(
             "cluster gateway",
             "Run a gateway, which serves NBD and S3 clients.",
-            () -> new NodeCommand(Peer.Role.GATEWAY, stop)));
+            () -> new NodeCommand(PeerIdentity.Role.GATEWAY, stop)));
   }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.ApiCall;
-import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.NodeRestClient;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.status.DatanodeStatus.Disk;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.DatanodeStatus.DiskStatus;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
@@ -57,9 +57,9 @@ class AddingDisksTest {
     var broken = Files.createDirectory(directory.resolve("broken"));
     var obstacle = Files.createDirectory(broken.resolve("store.lock"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("broken", broken)));
-    var own = Credentials.load(datanode.certificates());
+    var own = NodeCredentials.load(datanode.certificates());
     var notAnAdministrator =
-        new ApiCall(own, Peer.Role.DATANODE, datanode.endpoint(), Timeouts.HANG);
+        new NodeRestClient(own, PeerIdentity.Role.DATANODE, datanode.endpoint(), Timeouts.HANG);
     assertThatThrownBy(() -> notAnAdministrator.post("/api/v1/disks"))
         .hasMessageContaining("administrator");
     assertThat(cluster.run(ADD).output())
@@ -86,7 +86,7 @@ class AddingDisksTest {
     var foreign = directory.resolve("foreign");
     Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("disk-3", foreign)));
-    cluster.nodes().start(NodeConfiguration.read(datanode.file(), Peer.Role.DATANODE));
+    cluster.nodes().start(NodeConfiguration.read(datanode.file(), PeerIdentity.Role.DATANODE));
     await().atMost(Timeouts.HANG).until(() -> disks().getLast().name().equals("disk-3"));
     assertThat(disks().getLast().failure())
         .contains("belongs to datanode datanode-9", "owner.datanode-9@elsewhere");
@@ -140,7 +140,7 @@ class AddingDisksTest {
     Files.writeString(datanode.file(), Json.writePretty(keys));
   }
 
-  private List<Disk> disks() throws StorageSystemException {
+  private List<DiskStatus> disks() throws StorageSystemException {
     return cluster.administration().node(NODE).disks();
   }
 }

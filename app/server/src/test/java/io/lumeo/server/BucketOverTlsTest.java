@@ -3,8 +3,8 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.ObjectStore;
@@ -29,7 +29,7 @@ class BucketOverTlsTest {
       throws IOException, GeneralSecurityException, StorageSystemException {
     var ours = certificates("ours");
     var others = certificates("others");
-    try (var server = new EmptyBucket(Credentials.load(ours))) {
+    try (var server = new EmptyBucket(NodeCredentials.load(ours))) {
       assertThat(list(server.url(), ours)).isEmpty();
 
       assertThatThrownBy(() -> list(server.url(), others))
@@ -45,8 +45,8 @@ class BucketOverTlsTest {
   }
 
   private Path certificates(String cluster) throws IOException {
-    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    return LocalCluster.create(new ClusterDirectory(directory.resolve(cluster)), shape)
+    var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
+    return LocalCluster.create(new ClusterAdminDirectory(directory.resolve(cluster)), shape)
         .directory()
         .credentials();
   }

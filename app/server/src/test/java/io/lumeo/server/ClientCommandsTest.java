@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.testing.InMemory;
 import java.io.ByteArrayInputStream;
 import java.lang.foreign.MemorySegment;
@@ -40,8 +40,8 @@ class ClientCommandsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    var shape = new LocalCluster.Shape(1, 2, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    var shape = new LocalCluster.ClusterTopology(1, 2, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     cluster =
         ClusterFixture.of(
             InProcessCluster.start(layout, (node, _, service) -> faulty(node, service)), directory);
@@ -50,12 +50,12 @@ class ClientCommandsTest {
     Files.writeString(directory.resolve("two"), "two");
   }
 
-  private static Service faulty(String node, Service service) {
+  private static RpcHandler faulty(String node, RpcHandler service) {
     return (from, request) ->
         switch (request) {
           case DatanodeRequest.Read read when beyondMending && node.equals("datanode-1") ->
               CompletableFuture.completedFuture(
-                  new DatanodeRequest.Data(MemorySegment.ofArray(new byte[read.lengthBytes()])));
+                  new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[read.lengthBytes()])));
           case FileRequest.ListSpans _ when beyondMending ->
               ClusterException.<Record>failure(ClusterException.Code.NO_SPACE, "all is full");
           default -> service.handle(from, request);
@@ -153,7 +153,7 @@ class ClientCommandsTest {
   @Test
   void aResumedUploadEndsRightWhateverItsPartsHeld() throws Exception {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFiles.open(admin)) {
+        var files = ClusterFileStore.open(admin)) {
       for (var name : List.of("one", "two")) {
         long upload = files.beginUpload("resumed/" + name, Map.of()).id();
         files.putPart(upload, 1, new ByteArrayInputStream("one".getBytes(UTF_8)), () -> "");

@@ -276,7 +276,7 @@ class ClusterApiTest {
   @Test
   void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path directory) throws Exception {
     var node = cluster.nodes().layout().node("datanode-1");
-    var role = (NodeConfiguration.DatanodeRole) node.role();
+    var role = (NodeConfiguration.DatanodeConfig) node.role();
     var sound = role.disks().getFirst();
     var noDirectory = Files.createFile(directory.resolve("file")).resolve("disk");
     var broken = JsonRecordMapper.with(sound, Map.of("name", "disk-2", "directory", noDirectory));

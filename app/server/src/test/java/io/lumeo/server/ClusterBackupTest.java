@@ -7,19 +7,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Directories;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.node.RestartingNode;
+import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.DatanodeProperties;
+import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.storage.StorageSystemException;
@@ -79,8 +79,8 @@ class ClusterBackupTest {
       run(master, "tar", "-xzf", archive.toString());
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("existing state");
-      Directories.delete(master.resolve("raft"));
-      Directories.delete(master.resolve("restore"));
+      BackupDirectories.delete(master.resolve("raft"));
+      BackupDirectories.delete(master.resolve("restore"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       Files.deleteIfExists(revocations(cluster, "master-1"));
@@ -128,11 +128,11 @@ class ClusterBackupTest {
       cluster.write("db", 0, 7);
       archive = cluster.lumeo("cluster backup DIR/metadata").strip();
     }
-    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var founded = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
+    var founded = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     run(founded.node("master-1").dataDirectory(), "tar", "-xzf", archive);
     // All that the datanode had, but for its certificates.
-    Directories.delete(old.node("datanode-1").certificates());
+    BackupDirectories.delete(old.node("datanode-1").certificates());
     var datanode = Files.createDirectories(founded.node("datanode-1").dataDirectory());
     try (var kept = Files.list(old.node("datanode-1").dataDirectory())) {
       for (var entry : kept.toList()) {
@@ -186,7 +186,7 @@ class ClusterBackupTest {
       Files.createFile(disk.resolve("owner.datanode-2@elsewhere"));
       assertThat(LumeoInProcess.run(restore, directory).output())
           .contains("belongs to datanode datanode-2");
-      Directories.delete(disk);
+      BackupDirectories.delete(disk);
       assertThat(LumeoInProcess.run(restore, directory).output())
           .startsWith("restored 4 replicas");
       assertThat(LumeoInProcess.run(restore, directory).output()).contains("(4 already present)");
@@ -223,16 +223,16 @@ class ClusterBackupTest {
       cluster.lumeo("client upload DIR/notes archive/");
       var master = admin.masters().getFirst();
       long id;
-      try (var files = ClusterFiles.open(admin)) {
+      try (var files = ClusterFileStore.open(admin)) {
         id = files.head("archive/notes").orElseThrow().id();
       }
       await()
           .until(() -> {
-            admin.call(master, new FileRequest.SealForCoding(), Timeouts.HANG);
-            return admin.call(master, new FileRequest.GetHealth(id), Timeouts.HANG).codedBytes()
+            admin.call(master, new FileRequest.SealForEncoding(), Timeouts.HANG);
+            return admin.call(master, new FileRequest.GetHealth(id), Timeouts.HANG).erasureCodedBytes()
                 > 0;
           });
-      var located = admin.call(master, new FileRequest.Locate(id, 0), Timeouts.HANG);
+      var located = admin.call(master, new FileRequest.LocateSpans(id, 0), Timeouts.HANG);
       var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
 
       cluster.nodes().stop(fragments.getFirst().current().getFirst().node());
@@ -251,7 +251,7 @@ class ClusterBackupTest {
 
   private static void revokeAndAwait(ClusterFixture cluster, String name) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
-      admin.call(new AdminRequest.Revoke(new Peer(Peer.Role.ADMIN, name)));
+      admin.call(new AdminRequest.Revoke(new PeerIdentity(PeerIdentity.Role.ADMIN, name)));
     }
     var file = revocations(cluster, "datanode-1");
     await().until(() -> Files.exists(file) && Files.readString(file).contains(name));
@@ -276,7 +276,7 @@ class ClusterBackupTest {
       long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
 
       cluster.nodes().stop("datanode-1");
-      Directories.delete(disk);
+      BackupDirectories.delete(disk);
       Files.move(copy, disk);
       assertThatThrownBy(() -> cluster.nodes().start("datanode-1"))
           .hasMessageContaining("lumeo cluster resolve-disks");
@@ -316,11 +316,11 @@ class ClusterBackupTest {
       assertThat(node.dataDirectory().resolve("disk-1/damaged-1")).doesNotExist();
 
       cluster.nodes().stop("datanode-1");
-      Directories.delete(node.dataDirectory());
+      BackupDirectories.delete(node.dataDirectory());
       Files.move(image, node.dataDirectory());
       cluster.nodes().stop("master-1");
       var fatal = new ConcurrentLinkedQueue<Throwable>();
-      try (var _ = RestartingNode.start(node, fatal::add)) {
+      try (var _ = NodeSupervisor.start(node, fatal::add)) {
         assertThatThrownBy(() -> firstByte(cluster, node.endpoint(), pid))
             .hasMessageContaining("waiting for the masters to confirm");
         cluster.nodes().start("master-1");
@@ -356,10 +356,10 @@ class ClusterBackupTest {
       cluster.lumeo("cluster backup DIR/metadata");
 
       cluster.nodes().stop("datanode-1");
-      Directories.delete(node.dataDirectory());
+      BackupDirectories.delete(node.dataDirectory());
       run(directory, "cp", "-a", "image", node.dataDirectory().toString());
       var fatal = new ConcurrentLinkedQueue<Throwable>();
-      try (var _ = RestartingNode.start(node, fatal::add)) {
+      try (var _ = NodeSupervisor.start(node, fatal::add)) {
         await().until(() -> !fatal.isEmpty());
       }
       assertThat(resolve("datanode-1", "--accept")).contains("disk-1 is accepted");
@@ -368,9 +368,9 @@ class ClusterBackupTest {
 
       cluster.nodes().stop("datanode-1");
       cluster.nodes().stop("master-1");
-      Directories.delete(node.dataDirectory());
+      BackupDirectories.delete(node.dataDirectory());
       Files.move(directory.resolve("image"), node.dataDirectory());
-      Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
+      BackupDirectories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       cluster.nodes().start("master-1");
@@ -385,10 +385,10 @@ class ClusterBackupTest {
     return LumeoInProcess.run(command.strip(), directory).output();
   }
 
-  private static FileRequest.Property counters(ClusterFixture cluster, String node)
+  private static FileRequest.PropertyValue counters(ClusterFixture cluster, String node)
       throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
-      return admin.call(new FileRequest.GetProperty(DatanodeProperties.counters(node)));
+      return admin.call(new FileRequest.GetProperty(DatanodePropertyKeys.counters(node)));
     }
   }
 
@@ -404,7 +404,7 @@ class ClusterBackupTest {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
       var address = cluster.nodes().layout().node(node).endpoint();
       var reports =
-          admin.call(address, new DatanodeRequest.Inspect(List.of(pid)), Duration.ofMinutes(1));
+          admin.call(address, new DatanodeRequest.InspectReplicas(List.of(pid)), Duration.ofMinutes(1));
       return reports.replicas().getFirst().state() == ReplicaState.COMPLETE;
     }
   }
@@ -415,14 +415,14 @@ class ClusterBackupTest {
 
   private static void upload(ClusterFixture cluster, String path) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFiles.open(admin)) {
+        var files = ClusterFileStore.open(admin)) {
       files.put(path, new ByteArrayInputStream(TEXT));
     }
   }
 
   private static byte[] download(ClusterFixture cluster, String path) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFiles.open(admin);
+        var files = ClusterFileStore.open(admin);
         var in = files.read(files.head(path).orElseThrow(), 0, TEXT.length)) {
       return in.readAllBytes();
     }

@@ -6,14 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.InMemory;
@@ -155,7 +155,7 @@ class ClusterCommandsTest {
   @Test
   void aRevokedAdministratorIsRefusedByEveryNode(@TempDir Path laptop) throws Exception {
     var master = cluster.nodes().layout().node("master-1").endpoint();
-    var directory = new ClusterDirectory(laptop);
+    var directory = new ClusterAdminDirectory(laptop);
     directory.join(JoinToken.parse(cluster.lumeo("cluster token admin")), "alice", List.of(master));
     assertThat(LumeoInProcess.run("cluster nodes --dir DIR", laptop).exitCode()).isZero();
     assertThat(statusOverHttps(directory.credentials(), master)).isEqualTo(200);
@@ -176,7 +176,7 @@ class ClusterCommandsTest {
   }
 
   private static int statusOverHttps(Path directory, String node) throws Exception {
-    var credentials = Credentials.load(directory);
+    var credentials = NodeCredentials.load(directory);
     var tls = SSLContext.getInstance("TLSv1.3");
     tls.init(
         new KeyManager[] {credentials.keyManager()},
@@ -195,11 +195,11 @@ class ClusterCommandsTest {
         credentials, List.of(cluster.nodes().layout().node("master-1").endpoint()));
     try (var client = AdminClient.open(credentials)) {
       for (var node : cluster.nodes().layout().nodes()) {
-        Request<?> request =
+        ClusterRequest<?> request =
             switch (node.role()) {
-              case NodeConfiguration.MasterRole _ -> new AdminRequest.ListEnrolled(0);
-              case NodeConfiguration.DatanodeRole _ -> new DatanodeRequest.Ping(null);
-              case NodeConfiguration.GatewayRole _ ->
+              case NodeConfiguration.MasterConfig _ -> new AdminRequest.ListEnrolledPeers(0);
+              case NodeConfiguration.DatanodeConfig _ -> new DatanodeRequest.Ping(null);
+              case NodeConfiguration.GatewayConfig _ ->
                   RecordSamples.of(GatewayRequest.class).getFirst();
             };
         if (!node.id().equals(stopped)) {

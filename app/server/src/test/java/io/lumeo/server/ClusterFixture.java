@@ -8,12 +8,12 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.node.Interceptor;
+import io.lumeo.cluster.node.RequestInterceptor;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystemException;
@@ -44,13 +44,13 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
 
   static ClusterFixture start(Path directory, int masters, int datanodes)
       throws IOException, StorageSystemException {
-    return start(directory, masters, datanodes, Interceptor.NONE);
+    return start(directory, masters, datanodes, RequestInterceptor.NONE);
   }
 
-  static ClusterFixture start(Path directory, int masters, int datanodes, Interceptor interceptor)
+  static ClusterFixture start(Path directory, int masters, int datanodes, RequestInterceptor interceptor)
       throws IOException, StorageSystemException {
-    var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    var shape = new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     return of(InProcessCluster.start(layout, interceptor), directory);
   }
 
@@ -129,16 +129,16 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     await().until(() -> system.inventory().volumes().stream().noneMatch(Volume::open));
     submit(
         system.inventory().volumes().stream()
-            .<VolumeChange>map(volume -> new VolumeChange.Delete(volume.uuid()))
+            .<ClusterVolumeChange>map(volume -> new ClusterVolumeChange.Delete(volume.uuid()))
             .toList());
   }
 
   /// Makes many changes past the driver, in a few decisions.
-  void submit(List<VolumeChange> changes) throws IOException {
+  void submit(List<ClusterVolumeChange> changes) throws IOException {
     try (var admin = AdminClient.open(nodes.credentials())) {
       for (var batch : changes.stream().gather(Gatherers.windowFixed(250)).toList()) {
         admin.call(
-            new AdminRequest.Submit(UUID.randomUUID().toString(), new VolumeChange.Batch(batch)));
+            new AdminRequest.Submit(UUID.randomUUID().toString(), new ClusterVolumeChange.Batch(batch)));
       }
     }
   }

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterDriver;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.SpaceUsageExplanation;
@@ -257,7 +257,7 @@ class ClusterVolumesTest {
         .hasMessageContaining("held by audit");
     assertThatThrownBy(() ->
             cluster.submit(
-                List.of(new VolumeChange.RequireTags(uuid, tags), new VolumeChange.Delete(uuid))))
+                List.of(new ClusterVolumeChange.RequireTags(uuid, tags), new ClusterVolumeChange.Delete(uuid))))
         .as("the masters' own check, for a hold in the last moment")
         .hasMessageContaining("were modified concurrently");
   }
@@ -379,11 +379,11 @@ class ClusterVolumesTest {
 
   @Test
   void tenThousandVolumesAreOneInventory() throws Exception {
-    var options = new VolumeChange.Options(3, 1, false, null, false);
+    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
     cluster.submit(
         IntStream.range(0, 10_000)
-            .<VolumeChange>mapToObj(i ->
-                new VolumeChange.Create(
+            .<ClusterVolumeChange>mapToObj(i ->
+                new ClusterVolumeChange.Create(
                     new UUID(1, i).toString(), "v" + i, EXTENT, options, new TreeSet<>()))
             .toList());
 

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Directories;
-import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.node.RestartingNode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.node.NodeSupervisor;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.InMemory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ class CopiedNodesTest {
       cluster.write("db", 0, 7);
       nodes.stop("datanode-1");
       nodes.stop("master-1");
-      Directories.delete(master);
+      BackupDirectories.delete(master);
       copy(directory.resolve("image"), master);
 
       nodes.start("master-1");
@@ -54,7 +54,7 @@ class CopiedNodesTest {
       nodes.stop("master-1");
       assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("metadata_backup_");
-      Directories.delete(master.resolve("raft"));
+      BackupDirectories.delete(master.resolve("raft"));
       assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("has no Raft log");
       assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, directory).exitCode())
@@ -67,12 +67,12 @@ class CopiedNodesTest {
 
   @Test
   void aMasterWithALogButNoStateIsNotExported() throws Exception {
-    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     var master = layout.node("master-1");
     var failures = new CopyOnWriteArrayList<Throwable>();
-    try (var _ = RestartingNode.start(master, failures::add)) {
-      var cluster = Credentials.load(master.certificates()).clusterUuid();
+    try (var _ = NodeSupervisor.start(master, failures::add)) {
+      var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
       var members = master.dataDirectory().resolve("raft/" + cluster + "/current/raft-meta.conf");
       await().until(() -> Files.exists(members));
     }
@@ -100,7 +100,7 @@ class CopiedNodesTest {
       var failures = new CopyOnWriteArrayList<Throwable>();
 
       try (var _ =
-          RestartingNode.start(NodeConfiguration.read(file, Peer.Role.DATANODE), failures::add)) {
+          NodeSupervisor.start(NodeConfiguration.read(file, PeerIdentity.Role.DATANODE), failures::add)) {
         await().until(() -> cluster.run("cluster status").output().contains("duplicate identity"));
         assertThat(cluster.run("doctor").output()).contains("duplicate identity", ":19001");
         assertThat(cluster.read("db", 0)).isEqualTo(7);

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.NodeCredentials;
 import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class EmptyBucket implements Closeable {
   private final ServerSocket server;
 
   /// @param node whose certificate it presents; those of nodes are valid for `localhost`
-  EmptyBucket(Credentials node) throws IOException {
+  EmptyBucket(NodeCredentials node) throws IOException {
     try {
       var tls = SSLContext.getInstance("TLS");
       tls.init(new KeyManager[] {node.keyManager()}, null, null);

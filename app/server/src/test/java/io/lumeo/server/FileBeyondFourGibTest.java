@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.testing.Nightly;
 import java.io.InputStream;
@@ -29,7 +29,7 @@ class FileBeyondFourGibTest {
   void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFiles.open(admin)) {
+        var files = ClusterFileStore.open(admin)) {
       cluster.lumeo("client rule large/ --replicas 1");
 
       files.put("large/file", new Generated(0, SIZE_BYTES));

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Directories;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -14,8 +14,8 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
@@ -48,7 +48,7 @@ class FileRecoveryTest {
       cluster.lumeo("client rule single/ --replicas 1");
       cluster.lumeo("client rule coded/ --erasure-coding 2+1");
       long upload;
-      try (var files = ClusterFiles.open(admin)) {
+      try (var files = ClusterFileStore.open(admin)) {
         put(files, "replaced", 10);
         put(files, "single/moved", SPAN + 100);
         put(files, "locked", 10);
@@ -59,12 +59,12 @@ class FileRecoveryTest {
         forge(admin, files, put(files, "replaced", 20));
         var refused = new ByteArrayInputStream(new byte[1]);
         assertThatThrownBy(
-                () -> files.put("locked", refused, 1, Map.of(), new Precondition.Absent()))
+                () -> files.put("locked", refused, 1, Map.of(), new FilePrecondition.Absent()))
             .isInstanceOf(ClusterException.class);
         put(files, "一/whole spans", 2 * SPAN);
         upload = files.beginUpload("parts", Map.of()).id();
         var part = files.putPart(upload, 1, new ByteArrayInputStream(bytes("parts", 30)), () -> "");
-        files.completeUpload(upload, List.of(part), Map.of(), Precondition.NONE);
+        files.completeUpload(upload, List.of(part), Map.of(), FilePrecondition.NONE);
         compactAway(admin, files, junk);
         code(admin, files, put(files, "coded/file", 600_000));
       }
@@ -72,11 +72,11 @@ class FileRecoveryTest {
       restoreMaster(cluster);
       assertThat(cluster.lumeo("cluster restore"))
           .contains("missing file: single/moved", "newer than the backup: ~segment-", "fragments of");
-      try (var files = ClusterFiles.open(admin)) {
+      try (var files = ClusterFileStore.open(admin)) {
         assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("the data is gone");
         assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
             .contains("no span header refers to its data", "the segments are kept");
-        files.delete("single/junk", Precondition.NONE);
+        files.delete("single/junk", FilePrecondition.NONE);
         assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
         assertThat(files.head("lost+found/replaced")).isEmpty();
         assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
@@ -105,7 +105,7 @@ class FileRecoveryTest {
 
   /// Uploads a file that begins with a note, right for the next block of the segment. It is made as
   /// the design document specifies it.
-  private void forge(AdminClient admin, ClusterFiles files, long last) throws IOException {
+  private void forge(AdminClient admin, ClusterFileStore files, long last) throws IOException {
     var segment = segment(admin, last);
     int offset = Math.ceilDiv(segment.endBytes(), ClusterFixture.BLOCK) * ClusterFixture.BLOCK;
     var bytes = bytes("evil", SPAN + 1);
@@ -116,7 +116,7 @@ class FileRecoveryTest {
     int length = note.position() + 8;
     note.putInt(8, length).putInt(length);
     var crc = new CRC32C();
-    long key = ReplicaLabel.key(Segment.volume(segment.id()));
+    long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
     crc.update(ByteBuffer.allocate(12).putLong(key).putInt(offset).flip());
     crc.update(bytes, 0, note.position());
     note.putInt((int) crc.getValue());
@@ -124,7 +124,7 @@ class FileRecoveryTest {
     assertThat(segment(admin, id).id()).isEqualTo(segment.id());
   }
 
-  private static void compactAway(AdminClient admin, ClusterFiles files, long junk)
+  private static void compactAway(AdminClient admin, ClusterFileStore files, long junk)
       throws IOException {
     var segment = segment(admin, junk);
     files.purge(junk);
@@ -135,19 +135,19 @@ class FileRecoveryTest {
         });
   }
 
-  private static void code(AdminClient admin, ClusterFiles files, long id) throws IOException {
+  private static void code(AdminClient admin, ClusterFileStore files, long id) throws IOException {
     var segment = segment(admin, id);
     files.collect((_, _) -> {});
     await()
         .until(() -> {
-          admin.call(new FileRequest.SealForCoding());
+          admin.call(new FileRequest.SealForEncoding());
           return isGone(admin, segment);
         });
   }
 
-  private static boolean isGone(AdminClient admin, Segment segment) throws IOException {
-    var request = new DatanodeRequest.Inspect(List.of(segment.slot().pid()));
-    for (var node : admin.call(new AdminRequest.Status(false)).datanodes()) {
+  private static boolean isGone(AdminClient admin, FileSegment segment) throws IOException {
+    var request = new DatanodeRequest.InspectReplicas(List.of(segment.slot().pid()));
+    for (var node : admin.call(new AdminRequest.GetStatus(false)).datanodes()) {
       var reports = admin.call(node.status().address(), request, Timeouts.HANG);
       if (reports.replicas().getFirst().state() != ReplicaState.ABSENT) {
         return false;
@@ -158,19 +158,19 @@ class FileRecoveryTest {
 
   private void restoreMaster(ClusterFixture cluster) throws IOException {
     cluster.nodes().stop("master-1");
-    Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
+    BackupDirectories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
     var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
     assertThat(LumeoInProcess.run(command, directory).output()).contains("to the state of");
     cluster.nodes().start("master-1");
   }
 
-  private static Segment segment(AdminClient admin, long version) throws IOException {
-    return admin.call(new FileRequest.Locate(version, 0)).segments().getFirst();
+  private static FileSegment segment(AdminClient admin, long version) throws IOException {
+    return admin.call(new FileRequest.LocateSpans(version, 0)).segments().getFirst();
   }
 
-  private long put(ClusterFiles files, String path, int sizeBytes) throws IOException {
+  private long put(ClusterFileStore files, String path, int sizeBytes) throws IOException {
     var body = new ByteArrayInputStream(bytes(path, sizeBytes));
-    return files.put(path, body, 0, Map.of("of", "test"), Precondition.NONE).id();
+    return files.put(path, body, 0, Map.of("of", "test"), FilePrecondition.NONE).id();
   }
 
   private byte[] bytes(String path, int sizeBytes) {
@@ -180,7 +180,7 @@ class FileRecoveryTest {
     return bytes;
   }
 
-  private static byte[] read(ClusterFiles files, String path) throws IOException {
+  private static byte[] read(ClusterFileStore files, String path) throws IOException {
     var file = files.head(path).orElseThrow();
     try (var in = files.read(file, 0, file.sizeBytes())) {
       return in.readAllBytes();

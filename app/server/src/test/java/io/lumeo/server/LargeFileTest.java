@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.store.LoggedStore;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.store.JournaledExtentStore;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -72,7 +72,7 @@ class LargeFileTest {
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
     var file = uploadWithABreak();
     requireSame();
-    assertThat(health(file).codedBytes()).isZero();
+    assertThat(health(file).erasureCodedBytes()).isZero();
 
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
     awaitCoded(file);
@@ -108,7 +108,7 @@ class LargeFileTest {
   private FileVersion uploadWithABreak() throws IOException {
     var random = new SplittableRandom(1);
     var part = new byte[PART_BYTES];
-    try (var files = ClusterFiles.open(admin);
+    try (var files = ClusterFileStore.open(admin);
         var out = Files.newOutputStream(directory.resolve("large"))) {
       long upload = files.beginUpload("archive/large", Map.of()).id();
       for (int number = 1; (number - 1L) * PART_BYTES < SIZE_BYTES; number++) {
@@ -121,7 +121,7 @@ class LargeFileTest {
       }
     }
     cluster.lumeo("client upload DIR/large archive/ --resumable");
-    try (var files = ClusterFiles.open(admin)) {
+    try (var files = ClusterFileStore.open(admin)) {
       assertThat(files.totals().liveBytes()).isEqualTo(SIZE_BYTES);
       assertThat(files.totals().garbageBytes()).as("sent twice").isLessThan(PART_BYTES);
       return files.head("archive/large").orElseThrow();
@@ -135,19 +135,19 @@ class LargeFileTest {
 
   private void awaitCoded(FileVersion file) {
     until(() -> {
-      ask(new FileRequest.SealForCoding());
-      return health(file).codedBytes() == SIZE_BYTES
-          && ask(new AdminRequest.Status(false)).space().usedBytes() < SIZE_BYTES * 1.6;
+      ask(new FileRequest.SealForEncoding());
+      return health(file).erasureCodedBytes() == SIZE_BYTES
+          && ask(new AdminRequest.GetStatus(false)).space().usedBytes() < SIZE_BYTES * 1.6;
     });
   }
 
   /// Through its store, so that the checksum there is good.
-  private void spoilAFragment(Segment segment) throws IOException {
+  private void spoilAFragment(FileSegment segment) throws IOException {
     var fragment = Objects.requireNonNull(segment.stripe()).fragments().get(1);
     var node = fragment.current().getFirst().node();
     ask(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
     cluster.nodes().stop(node);
-    try (var store = LoggedStore.open(disk(node), 32L << 30, Geometry.STANDARD)) {
+    try (var store = JournaledExtentStore.open(disk(node), 32L << 30, ExtentGeometry.STANDARD)) {
       store.write(fragment.pid(), 0, MemorySegment.ofArray(new byte[4096]));
       store.flush();
     }
@@ -159,7 +159,7 @@ class LargeFileTest {
   private boolean isRefilled(List<String> nodes) throws Exception {
     for (var node : nodes) {
       var address = cluster.nodes().layout().node(node).endpoint();
-      var status = admin.call(address, new DatanodeRequest.Inspect(List.of()), PATIENCE).status();
+      var status = admin.call(address, new DatanodeRequest.InspectReplicas(List.of()), PATIENCE).status();
       var all = new DatanodeRequest.ListReplicas(status.incarnation(), 0, 0, 100);
       var replicas = admin.call(address, all, PATIENCE).replicas();
       if (replicas.stream().filter(it -> it.state() == ReplicaState.COMPLETE).count() < SEGMENTS) {
@@ -169,15 +169,15 @@ class LargeFileTest {
     return true;
   }
 
-  private Segment segmentAt(FileVersion file, long position) throws IOException {
-    return ask(new FileRequest.Locate(file.id(), position)).segments().getFirst();
+  private FileSegment segmentAt(FileVersion file, long position) throws IOException {
+    return ask(new FileRequest.LocateSpans(file.id(), position)).segments().getFirst();
   }
 
   private FileHealth health(FileVersion file) throws IOException {
     return ask(new FileRequest.GetHealth(file.id()));
   }
 
-  private <R extends Record> R ask(Request<R> request) throws IOException {
+  private <R extends Record> R ask(ClusterRequest<R> request) throws IOException {
     return admin.call(request, Duration.ofMinutes(1), PATIENCE);
   }
 

@@ -9,9 +9,9 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystemException;
@@ -57,7 +57,7 @@ class NodeApiIT {
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
   /// What the masters hear in place of a datanode's own figures.
-  private final Map<String, Vitals> planted = new ConcurrentHashMap<>();
+  private final Map<String, DatanodeStats> planted = new ConcurrentHashMap<>();
 
   private ClusterFixture cluster;
   private String leader;
@@ -246,7 +246,7 @@ class NodeApiIT {
     assertThat(chunksOf(DATANODE)).hasSize(10 - chunksOf("datanode-2").size());
     assertThat(admin(follower, "POST", "/api/v1/rebalance/stop")).contains("\"rebalancing\":false");
 
-    cluster.submit(List.of(new VolumeChange.Delete(cluster.volume("lopsided").uuid())));
+    cluster.submit(List.of(new ClusterVolumeChange.Delete(cluster.volume("lopsided").uuid())));
     await()
         .atMost(Timeouts.HANG)
         .until(() -> {
@@ -271,7 +271,7 @@ class NodeApiIT {
     for (var name : List.of(DATANODE, "datanode-2")) {
       var role =
           JsonRecordMapper.with(
-              (NodeConfiguration.DatanodeRole) node(name).role(),
+              (NodeConfiguration.DatanodeConfig) node(name).role(),
               Map.of("asyncWal", true, "readCacheBytes", 1L << 20));
       cluster.nodes().stop(name);
       cluster
@@ -317,7 +317,7 @@ class NodeApiIT {
     assertThat(cluster.run("doctor").output()).contains("datanode-1 is down", "check the port");
     assertThat(admin(follower, "DELETE", path)).startsWith("200");
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      assertThat(client.call(new AdminRequest.ListEnrolled(-1)).toString())
+      assertThat(client.call(new AdminRequest.ListEnrolledPeers(-1)).toString())
           .contains("datanode-1], revocations=1");
     }
     assertThat(admin(follower, "DELETE", "/api/v1/nodes/" + follower))
@@ -350,7 +350,7 @@ class NodeApiIT {
         .contains("may be out of date");
   }
 
-  private Service intercept(String node, Service service) {
+  private RpcHandler intercept(String node, RpcHandler service) {
     return (from, request) -> {
       if (request instanceof DatanodeRequest.ListReplicas) {
         asked.add(node);
@@ -366,15 +366,15 @@ class NodeApiIT {
   /// What `doctor` prints when one datanode has measured this, and the other is idle.
   private String doctorWith(long diskMicros, long readWaitMicros, long roundTripMicros)
       throws IOException {
-    planted.put("datanode-2", new Vitals("datanode-2", false, "", 0, 0, 0, 0));
+    planted.put("datanode-2", new DatanodeStats("datanode-2", false, "", 0, 0, 0, 0));
     planted.put(
         DATANODE,
-        new Vitals(DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
+        new DatanodeStats(DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      var status = new AdminRequest.Status(false);
+      var status = new AdminRequest.GetStatus(false);
       await()
           .atMost(Timeouts.HANG)
-          .until(() -> client.call(status).vitals().containsAll(planted.values()));
+          .until(() -> client.call(status).datanodeStats().containsAll(planted.values()));
     }
     return cluster.run("doctor").output();
   }
@@ -400,7 +400,7 @@ class NodeApiIT {
   private Mended flipABit() throws IOException {
     var before = mended();
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
-    var disk = ((NodeConfiguration.DatanodeRole) node(DATANODE).role()).disks().getFirst();
+    var disk = ((NodeConfiguration.DatanodeConfig) node(DATANODE).role()).disks().getFirst();
     try (var data = new RandomAccessFile(disk.directory().resolve("store.data").toFile(), "rw")) {
       for (long block = 0; block < 4; block++) {
         data.seek((1 << 20) + block * ClusterFixture.BLOCK);
@@ -415,8 +415,8 @@ class NodeApiIT {
 
   private Mended mended() throws IOException {
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      var status = client.call(new AdminRequest.Status(false), Timeouts.HANG, Timeouts.HANG);
-      return new Mended(status.masters().term(), status.healing().mendedReplicas());
+      var status = client.call(new AdminRequest.GetStatus(false), Timeouts.HANG, Timeouts.HANG);
+      return new Mended(status.masters().term(), status.healing().repairedReplicas());
     }
   }
 

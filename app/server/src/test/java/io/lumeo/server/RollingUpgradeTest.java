@@ -9,8 +9,8 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.driver.RollingUpgrade.Step;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Software;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
@@ -57,9 +57,9 @@ class RollingUpgradeTest {
         .untilAsserted(() ->
             assertThat(cluster.administration().status().nodes())
                 .extracting(NodeView::version)
-                .containsOnly(Software.CURRENT.toString()));
-    assertThat(cluster.lumeo("cluster status")).contains("version:  " + Software.CURRENT);
-    assertThat(cluster.lumeo("cluster upgrade")).contains("every node runs " + Software.CURRENT);
+                .containsOnly(SoftwareVersion.CURRENT.toString()));
+    assertThat(cluster.lumeo("cluster status")).contains("version:  " + SoftwareVersion.CURRENT);
+    assertThat(cluster.lumeo("cluster upgrade")).contains("every node runs " + SoftwareVersion.CURRENT);
 
     var dry = cluster.run("cluster upgrade --all --dry-run");
     assertThat(dry.exitCode()).isEqualTo(ExitCode.WOULD_CHANGE.code());
@@ -74,7 +74,7 @@ class RollingUpgradeTest {
             step -> {
               var node = cluster.administration().node(step.node());
               assertThat(node.mode())
-                  .isEqualTo(step.role() == Peer.Role.DATANODE ? NodeMode.MAINTENANCE : null);
+                  .isEqualTo(step.role() == PeerIdentity.Role.DATANODE ? NodeMode.MAINTENANCE : null);
               leaders.add(node.leader());
               restart(step);
             },

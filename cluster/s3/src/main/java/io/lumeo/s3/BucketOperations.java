@@ -6,47 +6,47 @@ import java.io.IOException;
 
 /// Implements the S3 bucket operations.
 final class BucketOperations {
-  private final Buckets buckets;
+  private final BucketManager buckets;
 
-  BucketOperations(Buckets buckets) {
+  BucketOperations(BucketManager buckets) {
     this.buckets = buckets;
   }
 
   /// The cluster owns all objects: access keys have roles but own nothing.
-  static Xml owner(String element) {
-    return new Xml(element).add("ID", "lumeo").add("DisplayName", "lumeo");
+  static XmlBuilder owner(String element) {
+    return new XmlBuilder(element).add("ID", "lumeo").add("DisplayName", "lumeo");
   }
 
   /// Returns the only supported access control list.
-  static Response privateAcl() {
+  static S3Response privateAcl() {
     var grantee =
         owner("Grantee")
             .attribute("xmlns:xsi", "http://www.w3.org/2001/XMLSchema-instance")
             .attribute("xsi:type", "CanonicalUser");
-    var grant = new Xml("Grant").add(grantee).add("Permission", "FULL_CONTROL");
-    return Response.of(
-        Xml.result("AccessControlPolicy")
+    var grant = new XmlBuilder("Grant").add(grantee).add("Permission", "FULL_CONTROL");
+    return S3Response.of(
+        XmlBuilder.result("AccessControlPolicy")
             .add(owner("Owner"))
-            .add(new Xml("AccessControlList").add(grant)));
+            .add(new XmlBuilder("AccessControlList").add(grant)));
   }
 
-  Response list(Call call) throws IOException {
+  S3Response list(S3RequestContext call) throws IOException {
     var prefix = call.request().parameter("prefix").orElse("");
     var after = call.request().parameter("continuation-token").orElse("");
-    int limit = Math.max(1, call.request().count("max-buckets", Integer.MAX_VALUE));
+    int limit = Math.max(1, call.request().intParameter("max-buckets", Integer.MAX_VALUE));
     var rest =
         buckets.all().entrySet().stream()
             .filter(it -> it.getKey().startsWith(prefix) && it.getKey().compareTo(after) > 0)
-            .filter(it -> call.caller().touches(it.getKey()))
+            .filter(it -> call.caller().canAccessBucket(it.getKey()))
             .toList();
-    var list = new Xml("Buckets");
+    var list = new XmlBuilder("Buckets");
     rest.stream()
         .limit(limit)
         .forEach(it ->
             list.add(
-                new Xml("Bucket").add("Name", it.getKey()).add("CreationDate", it.getValue())));
-    return Response.of(
-        Xml.result("ListAllMyBucketsResult")
+                new XmlBuilder("Bucket").add("Name", it.getKey()).add("CreationDate", it.getValue())));
+    return S3Response.of(
+        XmlBuilder.result("ListAllMyBucketsResult")
             .add(owner("Owner"))
             .add(list)
             .add("ContinuationToken", rest.size() > limit ? rest.get(limit - 1).getKey() : null));
@@ -54,58 +54,58 @@ final class BucketOperations {
 
   /// Also allowed for keys restricted to a prefix, because backup tools use it to ensure that their
   /// bucket exists. The body is ignored; it can only name a region.
-  Response create(Call call) throws IOException {
-    call.requireTouches(UserRole.OPERATOR);
+  S3Response create(S3RequestContext call) throws IOException {
+    call.requireBucketAccess(UserRole.OPERATOR);
     buckets.create(call.bucket());
-    return Response.empty(200).with("location", "/" + call.bucket());
+    return S3Response.empty(200).with("location", "/" + call.bucket());
   }
 
-  Response head(Call call) throws IOException {
+  S3Response head(S3RequestContext call) throws IOException {
     require(call);
-    return Response.empty(200);
+    return S3Response.empty(200);
   }
 
   /// Empty, which means `us-east-1`.
-  Response location(Call call) throws IOException {
+  S3Response location(S3RequestContext call) throws IOException {
     require(call);
-    return Response.of(Xml.result("LocationConstraint"));
+    return S3Response.of(XmlBuilder.result("LocationConstraint"));
   }
 
-  Response acl(Call call) throws IOException {
+  S3Response acl(S3RequestContext call) throws IOException {
     require(call);
     return privateAcl();
   }
 
-  Response delete(Call call) throws IOException {
-    call.path(UserRole.ADMINISTRATOR);
+  S3Response delete(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
     buckets.delete(call.bucket());
-    return Response.empty(204);
+    return S3Response.empty(204);
   }
 
-  Response versioning(Call call) throws IOException {
+  S3Response versioning(S3RequestContext call) throws IOException {
     require(call);
     var versioning = buckets.versioning(call.bucket());
     var status = versioning.isOff() ? null : versioning.isEnabled() ? "Enabled" : "Suspended";
-    return Response.of(Xml.result("VersioningConfiguration").add("Status", status));
+    return S3Response.of(XmlBuilder.result("VersioningConfiguration").add("Status", status));
   }
 
-  Response setVersioning(Call call) throws IOException {
-    call.path(UserRole.ADMINISTRATOR);
-    buckets.requireAndKeep(call.bucket());
-    var wanted = Element.read(call.payload().checksummed(null, _ -> {}), "VersioningConfiguration");
+  S3Response setVersioning(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
+    buckets.requireAndRegister(call.bucket());
+    var wanted = XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "VersioningConfiguration");
     if (wanted.text("MfaDelete").orElse("").equals("Enabled")) {
-      throw Code.NOT_IMPLEMENTED.because("MFA delete is not supported");
+      throw Code.NOT_IMPLEMENTED.exception("MFA delete is not supported");
     }
     var status = wanted.child("Status").text();
     if (!status.equals("Enabled") && !status.equals("Suspended")) {
-      throw Element.malformed("Status must be Enabled or Suspended");
+      throw XmlElement.malformed("Status must be Enabled or Suspended");
     }
     buckets.setVersioning(call.bucket(), status.equals("Enabled"));
-    return Response.empty(200);
+    return S3Response.empty(200);
   }
 
-  private void require(Call call) throws IOException {
-    call.requireTouches(UserRole.VIEWER);
+  private void require(S3RequestContext call) throws IOException {
+    call.requireBucketAccess(UserRole.VIEWER);
     buckets.require(call.bucket());
   }
 }

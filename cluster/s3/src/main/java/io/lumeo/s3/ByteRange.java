@@ -7,12 +7,12 @@ import java.util.regex.Pattern;
 
 /// A byte range of an object.
 record ByteRange(long offset, long lengthBytes) {
-  private static final Pattern ONE = Pattern.compile("bytes=(\\d{0,19})-(\\d{0,19})");
+  private static final Pattern SINGLE_RANGE = Pattern.compile("bytes=(\\d{0,19})-(\\d{0,19})");
 
   /// Parses `Range`. Returns empty unless it is one well-formed range; other values are ignored, as
   /// HTTP allows.
-  static Optional<ByteRange> requested(String header, long sizeBytes) throws S3Exception {
-    var range = ONE.matcher(header);
+  static Optional<ByteRange> parseRange(String header, long sizeBytes) throws S3Exception {
+    var range = SINGLE_RANGE.matcher(header);
     if (!range.matches() || (range.group(1) + range.group(2)).isEmpty()) {
       return Optional.empty();
     }
@@ -23,30 +23,30 @@ record ByteRange(long offset, long lengthBytes) {
       return Optional.empty();
     }
     if (first >= sizeBytes) {
-      throw beyond(sizeBytes);
+      throw outOfRange(sizeBytes);
     }
     return Optional.of(new ByteRange(first, Math.min(last, sizeBytes - 1) - first + 1));
   }
 
   /// Parses `x-amz-copy-source-range`, which must specify both ends, within the source.
-  static ByteRange copied(String header, long sizeBytes) throws S3Exception {
-    var range = ONE.matcher(header);
+  static ByteRange parseCopySourceRange(String header, long sizeBytes) throws S3Exception {
+    var range = SINGLE_RANGE.matcher(header);
     if (!range.matches()
         || range.group(1).isEmpty()
         || range.group(2).isEmpty()
         || number(range.group(2)) < number(range.group(1))) {
-      throw Code.INVALID_ARGUMENT.because("invalid copy source range: expected bytes=FIRST-LAST");
+      throw Code.INVALID_ARGUMENT.exception("invalid copy source range: expected bytes=FIRST-LAST");
     }
     long first = number(range.group(1));
     long last = number(range.group(2));
     if (last >= sizeBytes) {
-      throw beyond(sizeBytes);
+      throw outOfRange(sizeBytes);
     }
     return new ByteRange(first, last - first + 1);
   }
 
   /// The value of `Content-Range`.
-  String within(long sizeBytes) {
+  String toContentRange(long sizeBytes) {
     return "bytes " + offset + "-" + (offset + lengthBytes - 1) + "/" + sizeBytes;
   }
 
@@ -55,7 +55,7 @@ record ByteRange(long offset, long lengthBytes) {
     return value < 0 ? Long.MAX_VALUE : value;
   }
 
-  private static S3Exception beyond(long sizeBytes) {
+  private static S3Exception outOfRange(long sizeBytes) {
     return new S3Exception(
         Code.INVALID_RANGE,
         "the range exceeds the object size of %d bytes".formatted(sizeBytes),

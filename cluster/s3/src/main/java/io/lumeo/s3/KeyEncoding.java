@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param type the value of `encoding-type`; null if absent
 record KeyEncoding(@Nullable String type) {
-  static KeyEncoding of(Request request) throws S3Exception {
+  static KeyEncoding of(S3Request request) throws S3Exception {
     var type = request.query().get("encoding-type");
     if (type != null && !type.equals("url")) {
-      throw Code.INVALID_ARGUMENT.because("'encoding-type' must be 'url'");
+      throw Code.INVALID_ARGUMENT.exception("'encoding-type' must be 'url'");
     }
     return new KeyEncoding(type);
   }

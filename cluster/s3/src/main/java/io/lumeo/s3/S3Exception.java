@@ -60,7 +60,7 @@ public final class S3Exception extends IOException {
       this.text = text;
     }
 
-    public S3Exception because(String message) {
+    public S3Exception exception(String message) {
       return new S3Exception(this, message, Map.of());
     }
   }
@@ -78,12 +78,12 @@ public final class S3Exception extends IOException {
   /// Converts an exception to an S3 error. Internal details are left to the log.
   public static S3Exception of(Exception failure) {
     return switch (failure) {
-      case S3Exception refusal -> refusal;
+      case S3Exception s3Error -> s3Error;
       case HttpRequestBody.TruncatedException truncated ->
-          Code.INCOMPLETE_BODY.because(truncated.problem().detail());
+          Code.INCOMPLETE_BODY.exception(truncated.problem().detail());
       case HttpProblemException malformed -> of(malformed);
       case StorageException.InvalidArgument invalid ->
-          Code.INVALID_ARGUMENT.because(invalid.problem().detail());
+          Code.INVALID_ARGUMENT.exception(invalid.problem().detail());
       case ClusterException cluster -> of(cluster);
       default -> internal();
     };
@@ -94,25 +94,25 @@ public final class S3Exception extends IOException {
         malformed.problem().code() == ProblemCode.INVALID_ARGUMENT
             ? Code.INVALID_URI
             : Code.INVALID_REQUEST;
-    return code.because(malformed.problem().detail());
+    return code.exception(malformed.problem().detail());
   }
 
   private static S3Exception of(ClusterException failure) {
     return switch (failure.code()) {
-      case NOT_FOUND -> Code.NO_SUCH_KEY.because("the object does not exist");
+      case NOT_FOUND -> Code.NO_SUCH_KEY.exception("the object does not exist");
       case STALE, ALREADY_EXISTS ->
-          Code.PRECONDITION_FAILED.because("the object does not match the request's preconditions");
-      case INVALID, REFUSED -> Code.INVALID_REQUEST.because(String.valueOf(failure.getMessage()));
-      case NO_SPACE -> Code.INSUFFICIENT_STORAGE.because("the cluster is full");
-      case BUSY -> Code.SLOW_DOWN.because("the cluster is busy; try again");
+          Code.PRECONDITION_FAILED.exception("the object does not match the request's preconditions");
+      case INVALID, REFUSED -> Code.INVALID_REQUEST.exception(String.valueOf(failure.getMessage()));
+      case NO_SPACE -> Code.INSUFFICIENT_STORAGE.exception("the cluster is full");
+      case BUSY -> Code.SLOW_DOWN.exception("the cluster is busy; try again");
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
-          Code.SERVICE_UNAVAILABLE.because("the cluster is unavailable; try again");
+          Code.SERVICE_UNAVAILABLE.exception("the cluster is unavailable; try again");
       case DENIED, DAMAGED, FAILED -> internal();
     };
   }
 
   private static S3Exception internal() {
-    return Code.INTERNAL_ERROR.because("internal error; see the gateway log");
+    return Code.INTERNAL_ERROR.exception("internal error; see the gateway log");
   }
 
   public Code code() {

@@ -1,14 +1,14 @@
 package io.lumeo.s3;
 
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
-import io.lumeo.s3.auth.AccessKeys;
-import io.lumeo.s3.auth.Signature;
+import io.lumeo.s3.auth.AccessKeyStore;
+import io.lumeo.s3.auth.AwsSignatureV4;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;
@@ -22,47 +22,47 @@ final class S3Handler implements HttpServer.Handler {
 
   private final InstantSource clock;
   private final @Nullable String domain;
-  private final AccessKeys keys;
-  private final Router router;
+  private final AccessKeyStore keys;
+  private final S3Router router;
   private final RequestLog log;
-  private final Admission admission =
-      new Admission(32, 24, Duration.ofSeconds(30), System::nanoTime);
+  private final AdmissionController admission =
+      new AdmissionController(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
-  S3Handler(FileStore files, @Nullable String domain, InstantSource clock, RequestLog log) {
+  S3Handler(VersionedFileStore files, @Nullable String domain, InstantSource clock, RequestLog log) {
 
     this.log = log;
     this.domain = domain;
     this.clock = clock;
-    this.keys = new AccessKeys(files, clock);
-    this.router = new Router(files, clock);
+    this.keys = new AccessKeyStore(files, clock);
+    this.router = new S3Router(files, clock);
   }
 
   @Override
   public ApiResponse handle(io.lumeo.http.HttpServerRequest received) {
-    var logged =
-        new LoggedRequest(
+    var logger =
+        new S3RequestLogger(
             log, received.id(), received.address(), received.method(), received.rawPath());
-    var response = answerOrRefusal(received, logged);
-    logged.answered(response);
+    var response = respond(received, logger);
+    logger.logResponse(response);
     received.exchange().onClose(() -> close(response));
-    var answer =
+    var httpResponse =
         ApiResponse.streaming("", response.lengthBytes(), out -> write(response, out))
             .withStatus(response.status());
     for (var header : response.headers().entrySet()) {
-      answer = answer.withHeader(header.getKey(), header.getValue());
+      httpResponse = httpResponse.withHeader(header.getKey(), header.getValue());
     }
-    return answer.withHeader("x-amz-request-id", received.id());
+    return httpResponse.withHeader("x-amz-request-id", received.id());
   }
 
   /// The flush starts the response: a failure then closes the connection, and S3 clients retry.
-  private static void write(Response response, OutputStream out) throws IOException {
+  private static void write(S3Response response, OutputStream out) throws IOException {
     if (response.lengthBytes() > 0) {
       out.flush();
       response.body().transferTo(out);
     }
   }
 
-  private static void close(Response response) {
+  private static void close(S3Response response) {
     try {
       response.body().close();
     } catch (IOException e) {
@@ -70,51 +70,51 @@ final class S3Handler implements HttpServer.Handler {
     }
   }
 
-  private Response answerOrRefusal(io.lumeo.http.HttpServerRequest received, LoggedRequest logged) {
+  private S3Response respond(io.lumeo.http.HttpServerRequest received, S3RequestLogger logger) {
     var id = received.id();
     try {
       var request =
-          Request.of(
+          S3Request.of(
               received.method(),
               received.rawPath(),
               received.rawQuery(),
               received.fields(),
               received.body());
-      return route(request, received.exchange(), logged);
+      return route(request, received.exchange(), logger);
     } catch (IOException | RuntimeException e) {
-      var refusal = S3Exception.of(e);
-      logged.refused(refusal);
-      var what =
+      var error = S3Exception.of(e);
+      logger.onError(error);
+      var message =
           "S3 request %s, %s %s: %s"
               .formatted(
                   id,
                   received.method(),
                   PercentEncoding.encodePath(received.rawPath()),
-                  refusal.code().text);
-      LOG.log(refusal.code() == Code.INTERNAL_ERROR ? Level.ERROR : Level.DEBUG, what, e);
-      return Response.of(refusal, id);
+                  error.code().text);
+      LOG.log(error.code() == Code.INTERNAL_ERROR ? Level.ERROR : Level.DEBUG, message, e);
+      return S3Response.of(error, id);
     }
   }
 
-  private Response route(Request signed, ServerExchange exchange, LoggedRequest logged)
+  private S3Response route(S3Request signed, ServerExchange exchange, S3RequestLogger logger)
       throws IOException {
-    var request = signed.hoisted().inPathStyle(domain);
-    logged.understood(request);
-    var signature = Signature.of(signed, clock.instant());
+    var request = signed.withQueryHeaders().toPathStyle(domain);
+    logger.onParsed(request);
+    var signature = AwsSignatureV4.parse(signed, clock.instant());
     var issued =
-        keys.valid(signature.keyId())
+        keys.findValid(signature.keyId())
             .orElseThrow(() ->
-                Code.INVALID_ACCESS_KEY_ID.because(
+                Code.INVALID_ACCESS_KEY_ID.exception(
                     "the access key is unknown, revoked, expired, or suspended after a restore"));
     var chain = signature.verify(issued.secret());
-    logged.signedBy(issued.key());
+    logger.onAuthenticated(issued.key());
     exchange.markAuthenticated("key " + signature.keyId());
-    var pace = new Pace(System::nanoTime);
-    exchange.setTransferListener(pace);
-    exchange.onClose(admission.enter(signature.keyId(), pace, exchange::disconnect));
+    var slowClientDetector = new SlowClientDetector(System::nanoTime);
+    exchange.setTransferListener(slowClientDetector);
+    exchange.onClose(admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect));
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";
-    return router.answer(
-        new Call(request, issued.key(), names[0], key, new Payload(request, chain), logged));
+    return router.dispatch(
+        new S3RequestContext(request, issued.key(), names[0], key, new VerifyingPayloadStream(request, chain), logger));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.s3;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.http.HttpLimits;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// An S3 server for the cluster's files, with path-style and virtual-hosted addressing. It is
 /// stateless, so several instances can serve one endpoint.
 ///
-/// [S3Handler] verifies a request's [io.lumeo.s3.auth.Signature] and passes it to the [Router].
-/// Operations obtain paths only from [Call], which authorizes them, and bodies only as a [Payload].
+/// [S3Handler] verifies a request's [io.lumeo.s3.auth.AwsSignatureV4] and passes it to the [S3Router].
+/// Operations obtain paths only from [S3RequestContext], which authorizes them, and bodies only as a [VerifyingPayloadStream].
 public final class S3Server implements AutoCloseable {
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
@@ -36,7 +36,7 @@ public final class S3Server implements AutoCloseable {
       InetSocketAddress address,
       @Nullable String domain,
       @Nullable TlsCertificateFiles certificates,
-      FileStore files,
+      VersionedFileStore files,
       RequestLog log)
       throws IOException {
     var s3 = new S3Server();

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import static io.lumeo.s3.auth.SignatureTest.refused;
+import static io.lumeo.s3.auth.AwsSignatureV4Test.refused;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,11 +36,11 @@ class HostileS3InputTest {
   @Test
   void aKeyCannotWriteXml() throws IOException {
     var key = "</k><k>&amp;]]>\r\n键";
-    assertThat(parse(new Xml("a").add("k", key).toString()).text("k")).hasValue(key);
+    assertThat(parse(new XmlBuilder("a").add("k", key).toString()).text("k")).hasValue(key);
   }
 
   @Test
-  void anAddressHasOneMeaning() throws IOException {
+  void urisAreUnambiguous() throws IOException {
     assertThat(PercentEncoding.decode("a+b%2B%E9%94%AE")).isEqualTo("a+b+键");
     for (var hostile : List.of("%", "%4", "%zz", "%C0%AF", "%ED%A0%80", "é")) {
       refused(Code.INVALID_URI, () -> PercentEncoding.decode(hostile));
@@ -49,7 +49,7 @@ class HostileS3InputTest {
   }
 
   @Test
-  void aRequestThatAProxyCouldEndElsewhereIsKnown() {
+  void ambiguousFramingIsDetected() {
     assertThat(
             List.of(
                 Map.of("host", "a"),
@@ -69,27 +69,27 @@ class HostileS3InputTest {
 
   @Test
   void aRangeStaysInsideItsObject() throws IOException {
-    assertThat(ByteRange.requested("bytes=4-9999999999999999999", 10))
+    assertThat(ByteRange.parseRange("bytes=4-9999999999999999999", 10))
         .hasValue(new ByteRange(4, 6));
-    assertThat(ByteRange.requested("bytes=-99", 10)).hasValue(new ByteRange(0, 10));
+    assertThat(ByteRange.parseRange("bytes=-99", 10)).hasValue(new ByteRange(0, 10));
     for (var ignored : List.of("bytes=-", "bytes=5-4", "bytes=0-1,3-4", "lines=1-2")) {
-      assertThat(ByteRange.requested(ignored, 10)).isEmpty();
+      assertThat(ByteRange.parseRange(ignored, 10)).isEmpty();
     }
-    refused(Code.INVALID_RANGE, () -> ByteRange.requested("bytes=10-", 10));
-    refused(Code.INVALID_RANGE, () -> ByteRange.requested("bytes=-0", 10));
-    refused(Code.INVALID_RANGE, () -> ByteRange.copied("bytes=0-10", 10));
+    refused(Code.INVALID_RANGE, () -> ByteRange.parseRange("bytes=10-", 10));
+    refused(Code.INVALID_RANGE, () -> ByteRange.parseRange("bytes=-0", 10));
+    refused(Code.INVALID_RANGE, () -> ByteRange.parseCopySourceRange("bytes=0-10", 10));
   }
 
   @Test
   void theMetadataOfAFileCannotWriteHeaders() {
     assertThat(
-            Metadata.headers(
+            ObjectMetadataMapper.toHeaders(
                 Map.of("Note", "a\r\nSet-Cookie: b", "a b", "c", "x-amz-version-id", "1")))
         .containsOnlyKeys("content-type", "x-amz-meta-note", "x-amz-missing-meta")
         .containsEntry("x-amz-meta-note", "=?UTF-8?B?YQ0KU2V0LUNvb2tpZTogYg==?=");
   }
 
-  private static Element parse(String text) throws IOException {
-    return Element.read(new ByteArrayInputStream(text.getBytes(UTF_8)), "a");
+  private static XmlElement parse(String text) throws IOException {
+    return XmlElement.parse(new ByteArrayInputStream(text.getBytes(UTF_8)), "a");
   }
 }

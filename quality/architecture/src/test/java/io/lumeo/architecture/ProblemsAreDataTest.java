@@ -42,7 +42,7 @@ class ProblemsAreDataTest {
             "SmallDisk",
             "ExitCode",
             "FullDisk",
-            "RestartingNode",
+            "NodeSupervisor",
             // The message of an outbox entry is an ID.
             "Alerting");
   }

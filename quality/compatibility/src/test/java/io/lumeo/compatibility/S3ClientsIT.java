@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.S3Properties;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
@@ -77,10 +77,10 @@ class S3ClientsIT {
       python = python.with(key.getKey(), key.getValue().id() + " " + key.getValue().secret());
     }
     try (var admin = AdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFiles.open(admin);
+        var files = ClusterFileStore.open(admin);
         var script = Objects.requireNonNull(getClass().getResourceAsStream("s3_sdk.py"))) {
       var body = new ByteArrayInputStream("a file".getBytes(UTF_8));
-      files.put("directory/file", body, 0, Map.of("owner", "anna"), Precondition.NONE);
+      files.put("directory/file", body, 0, Map.of("owner", "anna"), FilePrecondition.NONE);
 
       python.run(new String(script.readAllBytes(), UTF_8)).expectSuccess();
 
@@ -130,10 +130,10 @@ class S3ClientsIT {
   /// As a restore of the masters does.
   private void suspend(S3Cluster.Key key) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
-      var name = S3Properties.KEY + key.id();
+      var name = S3PropertyKeys.KEY + key.id();
       var value = admin.call(new FileRequest.GetProperty(name)).value();
-      var change = new FileChange.SetProperty(name, value, S3Properties.SUSPENDED + value);
-      admin.call(new FileRequest.Change(0, change));
+      var change = new FileChange.SetProperty(name, value, S3PropertyKeys.SUSPENDED + value);
+      admin.call(new FileRequest.ApplyChange(0, change));
     }
   }
 

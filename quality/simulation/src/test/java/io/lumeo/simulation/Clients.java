@@ -2,7 +2,7 @@ package io.lumeo.simulation;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.SimulatedLoop;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -113,7 +113,7 @@ final class Clients {
       for (var slot :
           cluster.state().slots(client.uuid(), 0, (int) client.volume.sizeBytes() / extentBytes)) {
         if (slot.pid() == pid && !client.volume.isReadOnly()) {
-          client.loop.when(
+          client.loop.onComplete(
               write(client, slot.index() * extentBytes, extentBytes, true),
               _ -> detachFrom(client.uuid()),
               _ -> {});
@@ -124,7 +124,7 @@ final class Clients {
 
   /// Attaches, through another gateway, a volume that this one serves.
   void takeOverFrom(String gateway) {
-    var others = new ArrayList<>(cluster.names(Peer.Role.GATEWAY));
+    var others = new ArrayList<>(cluster.names(PeerIdentity.Role.GATEWAY));
     others.remove(gateway);
     for (var client : clients) {
       if (client.gateway.equals(gateway) && !client.volume.isReadOnly()) {
@@ -138,7 +138,7 @@ final class Clients {
     trace.add(() -> "attach %s at %s".formatted(uuid, gateway));
     var attached = cluster.gateway(gateway).attachAsync(uuid);
     attaching.add(() -> !attached.isDone() && !loop.isDead());
-    loop.when(
+    loop.onComplete(
         attached,
         volume -> {
           var client = new Client(gateway, loop, volume);
@@ -183,7 +183,7 @@ final class Clients {
 
   private void attachAny() {
     var volumes = cluster.state().volumes(null, 100);
-    var gateways = cluster.names(Peer.Role.GATEWAY);
+    var gateways = cluster.names(PeerIdentity.Role.GATEWAY);
     if (!volumes.isEmpty()) {
       attach(
           gateways.get(random.nextInt(gateways.size())),
@@ -283,7 +283,7 @@ final class Clients {
       Runnable failure) {
     trace.add(() -> "%s: %s".formatted(client, what.get()));
     client.pending++;
-    client.loop.when(
+    client.loop.onComplete(
         result,
         value -> {
           trace.add(() -> "%s: %s = %s".formatted(client, what.get(), Trace.outcome(value, null)));

@@ -3,21 +3,21 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.files.FileClient;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.AsyncFileClient;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SimulatedLoop;
@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 
 /// A simulated cluster with files that are to be erasure-coded, and a client that never dies.
 final class CodedFiles {
-  static final Geometry GEOMETRY = new Geometry(16, 32);
+  static final ExtentGeometry GEOMETRY = new ExtentGeometry(16, 32);
 
   final SimulatedCluster cluster;
 
@@ -40,31 +40,31 @@ final class CodedFiles {
   final SortedMap<Long, byte[]> uploaded = new TreeMap<>();
 
   private final Random random;
-  private final Redundancy.Coding coding;
+  private final RedundancyPolicy.ErasureCoding coding;
   private final SimulatedLoop loop;
-  private final FileClient client;
+  private final AsyncFileClient client;
 
   CodedFiles(Random random, int datanodes, int data, int parity) {
-    this(random, datanodes, new Redundancy.Coding(data, parity, Duration.ZERO, 0));
+    this(random, datanodes, new RedundancyPolicy.ErasureCoding(data, parity, Duration.ZERO, 0));
   }
 
-  CodedFiles(Random random, int datanodes, Redundancy.Coding coding) {
+  CodedFiles(Random random, int datanodes, RedundancyPolicy.ErasureCoding coding) {
     this(random, datanodes, 1, coding);
   }
 
-  CodedFiles(Random random, int datanodes, int zones, Redundancy.Coding coding) {
+  CodedFiles(Random random, int datanodes, int zones, RedundancyPolicy.ErasureCoding coding) {
     this.random = random;
     this.coding = coding;
     cluster =
         new SimulatedCluster(
             random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512).withZones(zones));
     loop = new SimulatedLoop(cluster.clock, random);
-    var network = cluster.network.from("client", new Peer(Peer.Role.ADMIN, "client"), loop);
-    var masters = cluster.names(Peer.Role.MASTER);
+    var network = cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), loop);
+    var masters = cluster.names(PeerIdentity.Role.MASTER);
     var settings = new Gateway.Settings("client", "", "", "", masters, GEOMETRY, cluster.timings);
     var gateway = new Gateway(loop, network, settings);
     gateway.start();
-    client = new FileClient(loop, network, gateway, settings);
+    client = new AsyncFileClient(loop, network, gateway, settings);
   }
 
   /// Uploads a file of one span, and gives its id.
@@ -72,16 +72,16 @@ final class CodedFiles {
     var bytes = new byte[sizeBytes];
     random.nextBytes(bytes);
     var path = "file-" + random.nextLong();
-    Supplier<CompletableFuture<FileRequest.Changed>> put =
+    Supplier<CompletableFuture<FileRequest.ChangeReply>> put =
         () ->
             client
-                .draft()
+                .newUpload()
                 .finish(
                     MemorySegment.ofArray(bytes),
-                    new Redundancy(3, coding),
+                    new RedundancyPolicy(3, coding),
                     "",
                     content ->
-                        new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
+                        new FileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
     long id = cluster.await(onLoop(put)).id();
     uploaded.put(id, bytes);
     return id;
@@ -89,14 +89,14 @@ final class CodedFiles {
 
   /// Uploads a file of a random size into a segment of its own, and seals that.
   long uploadSealed() throws ClusterException {
-    long id = upload(random.nextInt(1, Span.maxBytes(GEOMETRY) + 1));
+    long id = upload(random.nextInt(1, FileSpan.maxBytes(GEOMETRY) + 1));
     seal();
     return id;
   }
 
   /// A file that fills all data fragments, once it is coded and its replicas are gone.
   long uploadCoded() throws ClusterException {
-    long id = upload(Span.maxBytes(GEOMETRY));
+    long id = upload(FileSpan.maxBytes(GEOMETRY));
     seal();
     awaitSettled();
     return id;
@@ -108,7 +108,7 @@ final class CodedFiles {
 
   void seal() throws ClusterException {
     release();
-    cluster.call(new FileRequest.SealForCoding());
+    cluster.call(new FileRequest.SealForEncoding());
   }
 
   void change(FileChange change) throws ClusterException {
@@ -129,14 +129,14 @@ final class CodedFiles {
     }
   }
 
-  List<Flaw> verify(long id) throws ClusterException {
+  List<FileDefect> verify(long id) throws ClusterException {
     return cluster.await(onLoop(() -> client.reader(id).check(0, uploaded.get(id).length)));
   }
 
   /// Rewrites silently corrupted segments, as `client verify` does.
-  void mend(List<Flaw> flaws) throws ClusterException {
+  void mend(List<FileDefect> flaws) throws ClusterException {
     for (long segment :
-        flaws.stream().filter(Flaw::silent).map(Flaw::segment).distinct().toList()) {
+        flaws.stream().filter(FileDefect::silent).map(FileDefect::segment).distinct().toList()) {
       cluster.await(onLoop(() -> client.rewrite(segment)));
     }
   }
@@ -146,10 +146,10 @@ final class CodedFiles {
   }
 
   ClusterStatus status() throws ClusterException {
-    return cluster.call(new AdminRequest.Status(false));
+    return cluster.call(new AdminRequest.GetStatus(false));
   }
 
-  Segment segment(long id) {
+  FileSegment segment(long id) {
     var files = cluster.state().files();
     return files.segment(files.bytesBySegment(id).firstKey()).orElseThrow();
   }
@@ -175,7 +175,7 @@ final class CodedFiles {
   }
 
   long storedBytes() {
-    return cluster.names(Peer.Role.DATANODE).stream()
+    return cluster.names(PeerIdentity.Role.DATANODE).stream()
         .filter(cluster::isAlive)
         .flatMap(node -> cluster.stores(node).stream())
         .mapToLong(MemoryExtentStore::usedBytes)
@@ -186,7 +186,7 @@ final class CodedFiles {
   /// nothing else.
   void awaitSettled() {
     cluster.runUntil("all files are coded and whole", this::isSettled);
-    assertThat(cluster.state().violations()).isEmpty();
+    assertThat(cluster.state().invariantViolations()).isEmpty();
   }
 
   private boolean isSettled() {
@@ -215,7 +215,7 @@ final class CodedFiles {
 
   private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
     var result = new CompletableFuture<T>();
-    loop.execute(() -> loop.when(work.get(), result::complete, result::completeExceptionally));
+    loop.execute(() -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
     return result;
   }
 }

@@ -5,12 +5,12 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode;
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -56,7 +56,7 @@ class DatanodeFailuresTest {
   void lateHeartbeatsStartNoRepair(Random random) throws IOException {
     var it = new Scenario(random);
     var node = it.holder();
-    var syncs = it.watch(DatanodeRequest.Sync.class);
+    var syncs = it.watch(DatanodeRequest.Resync.class);
 
     it.cluster.pause(node);
     it.cluster.run(seconds(3.5));
@@ -106,9 +106,9 @@ class DatanodeFailuresTest {
     var endangered =
         it.cluster.state().extentsOn("datanode-1", 0, 100).stream()
             .filter(extent -> extent.replicas() == 2)
-            .map(Extent::pid)
+            .map(ExtentMetadata::pid)
             .toList();
-    var syncs = it.watch(DatanodeRequest.Sync.class);
+    var syncs = it.watch(DatanodeRequest.Resync.class);
 
     it.cluster.kill("datanode-1");
     it.awaitDown("datanode-1");
@@ -131,7 +131,7 @@ class DatanodeFailuresTest {
     it.cluster.kill("datanode-1");
     var syncs = new AtomicInteger();
     it.cluster.intercept((from, to, request, service) -> {
-      if (request instanceof DatanodeRequest.Sync && syncs.incrementAndGet() == 1) {
+      if (request instanceof DatanodeRequest.Resync && syncs.incrementAndGet() == 1) {
         it.store(to).setCapacity(3L * it.blockBytes);
       }
       return service.handle(from, request);
@@ -182,7 +182,7 @@ class DatanodeFailuresTest {
   void anExtentIsRepairedWhileItIsWrittenWithoutPause(Random random) throws IOException {
     var it = new Scenario(random, Shape.SMALL, 1, thin(3));
     var node = it.holder();
-    var syncs = it.watch(DatanodeRequest.Sync.class);
+    var syncs = it.watch(DatanodeRequest.Resync.class);
     it.cluster.kill(node);
 
     int value = 2;
@@ -193,7 +193,7 @@ class DatanodeFailuresTest {
     }
 
     assertThat(it.extent(0).current()).hasSize(3).doesNotContain(node);
-    assertThat(syncs.getFirst().getValue().mode()).isEqualTo(DatanodeRequest.SyncMode.PRECOPY);
+    assertThat(syncs.getFirst().getValue().mode()).isEqualTo(DatanodeRequest.ResyncMode.PRECOPY);
     var newcomer = syncs.getFirst().getKey();
     it.extent(0).current().stream()
         .filter(other -> !other.equals(newcomer))
@@ -217,7 +217,7 @@ class DatanodeFailuresTest {
 
   @Test
   void thousandsOfReplicasAreReportedRepairedAndCollectedInPages() throws IOException {
-    var shape = new Shape(new Geometry(16, 1), 3, 3, 1, 1, 1 << 20);
+    var shape = new Shape(new ExtentGeometry(16, 1), 3, 3, 1, 1, 1 << 20);
     var it = new Scenario(new Random(1), shape, 1, thin(3));
     it.cluster.create("large", 2100, thin(3));
     var large = it.cluster.attach("gateway-1", "large");
@@ -230,7 +230,7 @@ class DatanodeFailuresTest {
     it.cluster.start("datanode-1");
     it.cluster.runUntil("it is filled", () -> it.store("datanode-1").usedBytes() == 2101 * 16);
     it.awaitWhole();
-    it.cluster.submit(new VolumeChange.Delete("large"));
+    it.cluster.submit(new ClusterVolumeChange.Delete("large"));
 
     it.cluster.runUntil("all is free", () -> it.cluster.state().space().allocatedBytes() == 3 * 16);
   }
@@ -238,7 +238,7 @@ class DatanodeFailuresTest {
   @SeededTest(seeds = 3, nightly = 100)
   void withTooFewReplicasWritesWaitForRepairIfTheVolumeSaysSo(Random random) throws IOException {
     var it =
-        new Scenario(random, Shape.SMALL, 1, new VolumeChange.Options(2, 2, false, null, false));
+        new Scenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(2, 2, false, null, false));
     var node = it.holder();
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
 
@@ -278,14 +278,14 @@ class DatanodeFailuresTest {
     it.cluster.runUntil("it is repaired", () -> it.store(node).damagedBlocks(pid).isEmpty());
     it.cluster.run(seconds(2));
 
-    assertThat(it.status().healing().mendedReplicas()).isOne();
+    assertThat(it.status().healing().repairedReplicas()).isOne();
     assertThat(it.status().healing().damaged()).isZero();
     assertThat(it.cluster.datanode(node).counters().syncedBytes()).isEqualTo(it.blockBytes);
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aFlippedBitIsFoundByTheFirstReadAndMendedWithoutACommand(Random random) throws IOException {
-    var near = new VolumeChange.Options(3, 1, false, "datanode-1", false);
+    var near = new ClusterVolumeChange.Options(3, 1, false, "datanode-1", false);
     var it = new Scenario(random, Shape.SMALL, 1, near);
     long pid = it.extent(0).pid();
     it.store("datanode-1").flip(pid, 3);

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
@@ -63,7 +63,7 @@ class DatanodeSettingsTest {
     var story = new Scenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3));
     story.cluster.intercept((from, _, request, service) -> {
       if (request instanceof MasterRequest.Heartbeat beat) {
-        var vitals = new Vitals(from.id(), async.contains(from.id()), "", 0, 0, 0, 0);
+        var vitals = new DatanodeStats(from.id(), async.contains(from.id()), "", 0, 0, 0, 0);
         return service.handle(from, new MasterRequest.Heartbeat(beat.status(), vitals));
       }
       if (request instanceof DatanodeRequest.Flush

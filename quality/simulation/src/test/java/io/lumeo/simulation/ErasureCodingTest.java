@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -17,9 +17,9 @@ import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileHealth.State;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.cluster.protocol.status.CodingStatus;
+import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
@@ -36,7 +36,7 @@ import java.util.stream.IntStream;
 class ErasureCodingTest {
   @SeededTest(seeds = 1, nightly = 20)
   void aSealedSegmentIsCodedWhenItIsOldEnoughAndThenCostsHalf(Random random) throws IOException {
-    var it = new CodedFiles(random, 9, new Redundancy.Coding(6, 3, seconds(20), 0));
+    var it = new CodedFiles(random, 9, new RedundancyPolicy.ErasureCoding(6, 3, seconds(20), 0));
     long id = it.upload(192);
     it.seal();
     it.cluster.run(seconds(19));
@@ -49,12 +49,12 @@ class ErasureCodingTest {
     assertThat(it.verify(id)).isEmpty();
     assertThat(it.storedBytes()).isEqualTo(192 * 9 / 6);
     assertThat(holders(it, id)).doesNotHaveDuplicates();
-    assertThat(it.health(id).codedBytes()).isEqualTo(192);
+    assertThat(it.health(id).erasureCodedBytes()).isEqualTo(192);
     var space = it.status().space();
     assertThat(space.allocatedBytes()).isEqualTo(288);
     long usableBytes = (space.validBytes() - space.reserveBytes()) * 6 / 9;
-    assertThat(it.cluster.call(new FileRequest.GetCoding()).codes())
-        .containsExactly(new CodingStatus.Code(6, 3, 1, 192, 288, usableBytes));
+    assertThat(it.cluster.call(new FileRequest.GetErasureCodingStatus()).codes())
+        .containsExactly(new ErasureCodingStatus.SchemeUsage(6, 3, 1, 192, 288, usableBytes));
     assertThat(it.status().problems()).isEmpty();
 
     it.change(new FileChange.Purge(id));
@@ -72,7 +72,7 @@ class ErasureCodingTest {
     victims.subList(0, 3).forEach(it::destroy);
 
     it.assertReadable();
-    assertThat(it.verify(id)).extracting(Flaw::node).hasSameElementsAs(victims.subList(0, 3));
+    assertThat(it.verify(id)).extracting(FileDefect::node).hasSameElementsAs(victims.subList(0, 3));
     it.awaitSettled();
     assertThat(it.verify(id)).isEmpty();
 
@@ -87,7 +87,7 @@ class ErasureCodingTest {
     var it = new CodedFiles(random, 5, 3, 2);
     long id = it.uploadCoded();
     var nodes = holders(it, id);
-    assertThat(it.status().datanodes()).allMatch(ClusterStatus.Datanode::safeToStop);
+    assertThat(it.status().datanodes()).allMatch(ClusterStatus.DatanodeInfo::safeToStop);
     it.destroy(nodes.get(0));
     it.destroy(nodes.get(4));
     it.cluster.run(seconds(10));
@@ -105,7 +105,7 @@ class ErasureCodingTest {
     it.cluster.kill(nodes.get(1));
     it.cluster.run(seconds(10));
 
-    assertThat(it.cluster.call(new FileRequest.ListImpaired(0)).files())
+    assertThat(it.cluster.call(new FileRequest.ListUnhealthyFiles(0)).files())
         .extracting(FileHealth::state, FileHealth::lostBytes)
         .containsExactly(tuple(State.UNAVAILABLE, 256L));
     assertThat(it.status().healing().unavailable()).isEqualTo(3);
@@ -165,17 +165,17 @@ class ErasureCodingTest {
     it.awaitSettled();
     it.cluster.run(seconds(2));
     assertThat(it.verify(id)).isEmpty();
-    assertThat(it.status().healing().mendedReplicas()).isEqualTo(5);
+    assertThat(it.status().healing().repairedReplicas()).isEqualTo(5);
   }
 
   @SeededTest(seeds = 1, nightly = 20)
   void verifyNamesDamagedParityAndAnOperatorCanHaveItMendedNow(Random random) throws IOException {
     var it = new CodedFiles(random, 5, 3, 2);
     long id = it.uploadCoded();
-    var mend = new FileRequest.MendFragment(it.pid(id, 4));
+    var mend = new FileRequest.RepairFragment(it.pid(id, 4));
     store(it, id, 4).flip(it.pid(id, 4), 1);
 
-    assertThat(it.cluster.call(mend)).isEqualTo(new FileRequest.Mended(it.holder(id, 4), 16));
+    assertThat(it.cluster.call(mend)).isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
     assertThat(it.cluster.call(mend).computedBytes()).isZero();
 
     store(it, id, 4).flip(it.pid(id, 4), 1);
@@ -184,7 +184,7 @@ class ErasureCodingTest {
         .allMatch(flaw -> flaw.damaged() && flaw.node().equals(it.holder(id, 4)));
     long replicated = it.segment(it.upload(1)).slot().pid();
     assertRefused(
-        () -> it.cluster.call(new FileRequest.MendFragment(replicated)),
+        () -> it.cluster.call(new FileRequest.RepairFragment(replicated)),
         Code.INVALID,
         "is replicated");
   }
@@ -222,7 +222,7 @@ class ErasureCodingTest {
         .map(Problem::message)
         .anyMatch(line -> line.contains("replicas differ"));
     var flaws = it.verify(id);
-    assertThat(flaws).extracting(Flaw::node, Flaw::silent).containsOnly(tuple(node, true));
+    assertThat(flaws).extracting(FileDefect::node, FileDefect::silent).containsOnly(tuple(node, true));
     it.mend(flaws);
     it.seal();
     it.awaitSettled();
@@ -232,7 +232,7 @@ class ErasureCodingTest {
 
   @SeededTest(seeds = 1, nightly = 5)
   void theStatusTellsOfARuleThatTheZonesAreTooFewFor(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 2, new Redundancy.Coding(2, 2, Duration.ZERO, 0));
+    var it = new CodedFiles(random, 5, 2, new RedundancyPolicy.ErasureCoding(2, 2, Duration.ZERO, 0));
     it.change(rule(2, 2));
     assertThat(it.status().problems()).isEmpty();
 
@@ -252,7 +252,7 @@ class ErasureCodingTest {
     long id = it.upload(256);
     var spoiled = new ArrayList<Long>();
     it.cluster.intercept((from, _, request, service) -> {
-      if (request instanceof DatanodeRequest.CheckRows(var stripe, _) && spoiled.isEmpty()) {
+      if (request instanceof DatanodeRequest.VerifyStripe(var stripe, _) && spoiled.isEmpty()) {
         var fragment = stripe.fragments().get(random.nextInt(5));
         spoiled.add(fragment.pid());
         spoil(it.cluster.stores(fragment.current().getFirst().node()).getFirst(), fragment.pid());
@@ -274,7 +274,7 @@ class ErasureCodingTest {
     for (int count = 0; count < 8; count++) {
       it.uploadCoded();
     }
-    it.cluster.observe((_, _, state) -> assertThat(state.violations()).isEmpty());
+    it.cluster.observe((_, _, state) -> assertThat(state.invariantViolations()).isEmpty());
 
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(3));
@@ -288,7 +288,7 @@ class ErasureCodingTest {
     it.cluster.start("datanode-7");
     it.cluster.run(seconds(2));
     it.cluster.call(new AdminRequest.Rebalance(true));
-    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
     it.awaitSettled();
     assertThat(it.cluster.stores("datanode-7").getFirst().usedBytes()).isPositive();
     it.assertReadable();
@@ -313,7 +313,7 @@ class ErasureCodingTest {
   }
 
   private static FileChange rule(int data, int parity) {
-    var redundancy = new Redundancy(3, new Redundancy.Coding(data, parity, Duration.ZERO, 0));
+    var redundancy = new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(data, parity, Duration.ZERO, 0));
     return new FileChange.SetRule(
         new DirectoryRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
   }

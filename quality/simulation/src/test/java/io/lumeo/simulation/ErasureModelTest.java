@@ -7,9 +7,9 @@ import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ class ErasureModelTest {
 
   @SeededTest(seeds = 12, nightly = 500)
   void noFileIsLostOrWrongAndAllAreCodedAndWholeAgain(Random random) throws IOException {
-    var coding = new Redundancy.Coding(random.nextInt(2, 5), 2, seconds(2), 0);
+    var coding = new RedundancyPolicy.ErasureCoding(random.nextInt(2, 5), 2, seconds(2), 0);
     var it = new CodedFiles(random, coding.data() + 2 + random.nextInt(3), coding);
     for (int round = 0; round < ROUNDS; round++) {
       for (int count = 0; count < FILES; count++) {
@@ -45,7 +45,7 @@ class ErasureModelTest {
         faults.next();
         faults.read();
         it.cluster.run(Duration.ofMillis(random.nextInt(1 << random.nextInt(4, 14))));
-        assertThat(it.cluster.state().violations()).isEmpty();
+        assertThat(it.cluster.state().invariantViolations()).isEmpty();
       }
       faults.end();
 
@@ -77,7 +77,7 @@ class ErasureModelTest {
       this.it = it;
       this.cluster = it.cluster;
       this.random = random;
-      datanodes = new ArrayList<>(cluster.names(Peer.Role.DATANODE));
+      datanodes = new ArrayList<>(cluster.names(PeerIdentity.Role.DATANODE));
       Collections.shuffle(datanodes, random);
       doomed = datanodes.subList(0, DOOMED);
       cluster.network.setFaultRate(random.nextInt(3) * 0.02);
@@ -88,7 +88,7 @@ class ErasureModelTest {
       switch (random.nextInt(12)) {
         case 0 -> kill(node);
         case 1 -> revive(node);
-        case 2 -> restart(random.nextBoolean() ? node : any(cluster.names(Peer.Role.MASTER)));
+        case 2 -> restart(random.nextBoolean() ? node : any(cluster.names(PeerIdentity.Role.MASTER)));
         case 3 -> pause(node);
         case 4 -> cluster.partition(List.of(node), List.of(any(datanodes), any(cluster.names())));
         case 5 -> cluster.network.heal();
@@ -177,7 +177,7 @@ class ErasureModelTest {
 
     private void purge(long id) {
       if (purged.size() < FILES - 1 && purged.add(id)) {
-        var _ = cluster.send(new FileRequest.Change(random.nextLong(), new FileChange.Purge(id)));
+        var _ = cluster.send(new FileRequest.ApplyChange(random.nextLong(), new FileChange.Purge(id)));
       }
     }
 

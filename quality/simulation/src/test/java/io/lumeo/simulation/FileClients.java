@@ -3,16 +3,16 @@ package io.lumeo.simulation;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.testing.SimulatedLoop;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -23,54 +23,54 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// The [FileClient] of each gateway of a simulated cluster; a gateway that has restarted gets a new
+/// The [AsyncFileClient] of each gateway of a simulated cluster; a gateway that has restarted gets a new
 /// one. Each compacts, as in a real gateway.
 final class FileClients {
-  private record Run(SimulatedLoop loop, FileClient client) {}
+  private record Run(SimulatedLoop loop, AsyncFileClient client) {}
 
   private final SimulatedCluster cluster;
-  private final Redundancy redundancy;
+  private final RedundancyPolicy redundancy;
   private final Map<String, Run> runs = new HashMap<>();
 
   FileClients(SimulatedCluster cluster) {
-    this(cluster, Redundancy.DEFAULT);
+    this(cluster, RedundancyPolicy.DEFAULT);
   }
 
   /// @param redundancy of all uploads, as a rule would give it
-  FileClients(SimulatedCluster cluster, Redundancy redundancy) {
+  FileClients(SimulatedCluster cluster, RedundancyPolicy redundancy) {
     this.cluster = cluster;
     this.redundancy = redundancy;
   }
 
   /// Begins work on the loop of a gateway. It never ends if the gateway dies.
-  <T> CompletableFuture<T> on(String gateway, Function<FileClient, CompletableFuture<T>> work) {
+  <T> CompletableFuture<T> on(String gateway, Function<AsyncFileClient, CompletableFuture<T>> work) {
     var run = run(gateway);
     var result = new CompletableFuture<T>();
     var loop = run.loop();
     loop.execute(
-        () -> loop.when(work.apply(run.client()), result::complete, result::completeExceptionally));
+        () -> loop.onComplete(work.apply(run.client()), result::complete, result::completeExceptionally));
     return result;
   }
 
-  /// Uploads a file as `ClusterFiles` does.
-  CompletableFuture<FileRequest.Changed> put(String gateway, String path, byte[] bytes) {
+  /// Uploads a file as `ClusterFileStore` does.
+  CompletableFuture<FileRequest.ChangeReply> put(String gateway, String path, byte[] bytes) {
     return upload(
         gateway,
         bytes,
-        content -> new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
+        content -> new FileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
   }
 
   /// The etag is the bytes in hex, so that every version says what it must hold.
-  CompletableFuture<FileRequest.Changed> upload(
-      String gateway, byte[] bytes, Function<FileChange.Content, FileChange> change) {
+  CompletableFuture<FileRequest.ChangeReply> upload(
+      String gateway, byte[] bytes, Function<FileChange.UploadContent, FileChange> change) {
     return on(
         gateway,
         client -> {
-          var draft = client.draft();
-          var kept = redundancy.of(bytes.length);
+          var draft = client.newUpload();
+          var kept = redundancy.forFileSize(bytes.length);
           var all = MemorySegment.ofArray(bytes);
-          int spanBytes = Span.maxBytes(cluster.shape.geometry());
-          CompletableFuture<?> earlier = completedFuture(Done.DONE);
+          int spanBytes = FileSpan.maxBytes(cluster.shape.geometry());
+          CompletableFuture<?> earlier = completedFuture(Ack.OK);
           CompletableFuture<?> appended = earlier;
           for (int at = 0; at + spanBytes <= bytes.length; at += spanBytes) {
             var span = all.asSlice(at, spanBytes);
@@ -100,9 +100,9 @@ final class FileClients {
       var settings =
           new Gateway.Settings(
               name, name, "", "", List.of(), cluster.shape.geometry(), cluster.timings);
-      var network = cluster.network.from(name, new Peer(Peer.Role.GATEWAY, name), loop);
-      run = new Run(loop, new FileClient(loop, network, cluster.gateway(name), settings));
-      run.client().compactForever();
+      var network = cluster.network.from(name, new PeerIdentity(PeerIdentity.Role.GATEWAY, name), loop);
+      run = new Run(loop, new AsyncFileClient(loop, network, cluster.gateway(name), settings));
+      run.client().scheduleCompaction();
       runs.put(name, run);
     }
     return run;

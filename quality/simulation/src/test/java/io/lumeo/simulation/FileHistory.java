@@ -3,26 +3,26 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
-import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
 /// read. And it takes all else: in the end no byte is left.
 final class FileHistory {
   private static final int STEPS = 120;
-  private static final Geometry TINY = new Geometry(16, 16);
+  private static final ExtentGeometry TINY = new ExtentGeometry(16, 16);
   private static final String KEPT = "kept/";
 
   /// Statistics that show that a run was not idle.
@@ -142,7 +142,7 @@ final class FileHistory {
         upgrade.next();
       } else if (!hasRule()) {
         // Refused until the last master is upgraded.
-        var _ = cluster.send(new FileRequest.Change(step + 1, new FileChange.SetRule(rule)));
+        var _ = cluster.send(new FileRequest.ApplyChange(step + 1, new FileChange.SetRule(rule)));
       } else {
         step("gateway-" + (1 + random.nextInt(2)));
       }
@@ -183,13 +183,13 @@ final class FileHistory {
   private DirectoryRule anyRule(int datanodes) {
     var brief = Duration.ofSeconds(random.nextInt(3));
     var coding =
-        new Redundancy.Coding(
+        new RedundancyPolicy.ErasureCoding(
             random.nextInt(2, datanodes - 1),
             2,
             Duration.ofSeconds(random.nextInt(2)),
             10L * random.nextInt(3));
     return new DirectoryRule(
-        "", brief, brief, new Redundancy(3, random.nextInt(4) == 0 ? null : coding));
+        "", brief, brief, new RedundancyPolicy(3, random.nextInt(4) == 0 ? null : coding));
   }
 
   private boolean hasRule() {
@@ -218,20 +218,20 @@ final class FileHistory {
     } else if (dice < 65) {
       read(gateway, any);
     } else if (dice < 72) {
-      send(gateway, new FileChange.Copy(any.id(), anyPath(), null, Precondition.NONE));
+      send(gateway, new FileChange.Copy(any.id(), anyPath(), null, FilePrecondition.NONE));
     } else if (dice < 82) {
-      send(gateway, new FileChange.Delete(anyPath(), Precondition.NONE));
+      send(gateway, new FileChange.Delete(anyPath(), FilePrecondition.NONE));
     } else if (dice < 85) {
       send(gateway, new FileChange.Restore(anyPath()));
     } else if (dice < 92) {
       uploadInParts(gateway);
     } else {
-      watch(gateway, clients.on(gateway, FileClient::release), _ -> {});
-      watch(gateway, clients.on(gateway, it -> it.ask(new FileRequest.Collect())), _ -> {});
+      watch(gateway, clients.on(gateway, AsyncFileClient::release), _ -> {});
+      watch(gateway, clients.on(gateway, it -> it.call(new FileRequest.Collect())), _ -> {});
       cluster.clock.schedule(
           Duration.ofMillis(random.nextInt(50)),
           () -> {
-            var _ = cluster.send(new FileRequest.SealForCoding());
+            var _ = cluster.send(new FileRequest.SealForEncoding());
           });
     }
   }
@@ -271,24 +271,24 @@ final class FileHistory {
     }
   }
 
-  private FileChange completion(Upload upload) {
+  private FileChange completion(MultipartUpload upload) {
     var parts = cluster.state().files().parts(upload.id(), 0).parts();
     return new FileChange.CompleteUpload(
         upload.id(),
-        parts.stream().map(Upload.Part::number).toList(),
-        parts.stream().mapToLong(Upload.Part::id).sum(),
-        parts.stream().map(Upload.Part::etag).collect(Collectors.joining()),
+        parts.stream().map(MultipartUpload.Part::number).toList(),
+        parts.stream().mapToLong(MultipartUpload.Part::id).sum(),
+        parts.stream().map(MultipartUpload.Part::etag).collect(Collectors.joining()),
         new TreeMap<>(),
-        Precondition.NONE);
+        FilePrecondition.NONE);
   }
 
   /// The pause outlasts all pending upgrade requests.
   private void awaitCoded() throws ClusterException {
     cluster.run(Duration.ofSeconds(30));
-    for (var node : cluster.names(Peer.Role.DATANODE)) {
+    for (var node : cluster.names(PeerIdentity.Role.DATANODE)) {
       cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
     }
-    cluster.call(new FileRequest.SealForCoding());
+    cluster.call(new FileRequest.SealForEncoding());
     cluster.runUntil(
         "all that is due is coded",
         () -> {
@@ -296,7 +296,7 @@ final class FileHistory {
           var leader = cluster.log.leader();
           return leader != null
               && stripes.unfinished().isEmpty()
-              && stripes.due(0, 1000, cluster.loop(leader).now()).commands().isEmpty();
+              && stripes.dueSegments(0, 1000, cluster.loop(leader).now()).commands().isEmpty();
         });
     inspector.check();
   }
@@ -338,33 +338,33 @@ final class FileHistory {
   }
 
   private void applied(byte[] entry, Object outcome, ClusterState state) {
-    var command = CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+    var command = MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
     trace.add(() -> "  commit %s = %s".formatted(command, outcome));
     upgrade.check(command);
-    var commands = ((Command.Batch) command).commands();
-    var outcomes = ((Outcome.Batch) outcome).outcomes();
+    var commands = ((MetadataCommand.Batch) command).commands();
+    var outcomes = ((MetadataCommandResult.Batch) outcome).outcomes();
     for (int at = 0; at < commands.size(); at++) {
-      if (outcomes.get(at) instanceof Outcome.Applied
+      if (outcomes.get(at) instanceof MetadataCommandResult.Applied
           && (count(commands.get(at)) || random.nextInt(16) == 0)) {
         inspector.check();
-        assertThat(state.violations()).isEmpty();
+        assertThat(state.invariantViolations()).isEmpty();
       }
     }
   }
 
   /// Tells whether the command has made extents garbage.
-  private boolean count(Command command) {
-    if (command instanceof Command.FinishCoding finish) {
+  private boolean count(MetadataCommand command) {
+    if (command instanceof MetadataCommand.FinishErasureCoding finish) {
       return coded.add(finish.volume());
     }
-    if (!(command instanceof Command.ChangeFiles made)) {
+    if (!(command instanceof MetadataCommand.ChangeFiles made)) {
       return false;
     }
     moved += made.change() instanceof FileChange.MoveSpan ? 1 : 0;
-    expired += made.change() instanceof FileChange.Expire ? 1 : 0;
+    expired += made.change() instanceof FileChange.ExpireVersions ? 1 : 0;
     if (made.change() instanceof FileChange.DropSegment(var segment)) {
       dropped++;
-      droppedCoded += coded.contains(Segment.volume(segment)) ? 1 : 0;
+      droppedCoded += coded.contains(FileSegment.volume(segment)) ? 1 : 0;
       return true;
     }
     return false;
@@ -378,7 +378,7 @@ final class FileHistory {
   private <T> void watch(String gateway, CompletableFuture<T> request, Consumer<T> success) {
     var loop = cluster.loop(gateway);
     underWay.add(() -> !request.isDone() && !loop.isDead());
-    loop.when(
+    loop.onComplete(
         request,
         success,
         failure ->
@@ -388,7 +388,7 @@ final class FileHistory {
   }
 
   private void change(FileChange change) throws ClusterException {
-    cluster.call(new FileRequest.Change(random.nextLong(1, Long.MAX_VALUE), change));
+    cluster.call(new FileRequest.ApplyChange(random.nextLong(1, Long.MAX_VALUE), change));
   }
 
   private List<FileVersion> versions() {
@@ -396,7 +396,7 @@ final class FileHistory {
     return all.files().stream().filter(file -> !file.deleteMarker()).toList();
   }
 
-  private List<Upload> uploads() {
+  private List<MultipartUpload> uploads() {
     return cluster.state().files().uploads(new FileRequest.ListUploads("", "", 0, 100));
   }
 

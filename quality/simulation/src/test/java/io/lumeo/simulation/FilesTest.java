@@ -4,25 +4,25 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.files.Draft;
-import io.lumeo.cluster.files.FileClient;
-import io.lumeo.cluster.files.Flaw;
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.files.PendingUpload;
+import io.lumeo.cluster.files.AsyncFileClient;
+import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Test;
 class FilesTest {
   private static final String ONE = "gateway-1";
   private static final String OTHER = "gateway-2";
-  private static final Geometry GEOMETRY = new Geometry(16, 16);
-  private static final int SPAN = Span.maxBytes(GEOMETRY);
+  private static final ExtentGeometry GEOMETRY = new ExtentGeometry(16, 16);
+  private static final int SPAN = FileSpan.maxBytes(GEOMETRY);
 
   private final Random random = new Random(1);
   private final SimulatedCluster cluster =
@@ -90,7 +90,7 @@ class FilesTest {
     for (int number = 0; number < 10; number++) {
       var gateway = number % 2 == 0 ? ONE : OTHER;
       put(gateway, "f" + number, 7);
-      cluster.await(clients.on(gateway, FileClient::release));
+      cluster.await(clients.on(gateway, AsyncFileClient::release));
     }
 
     assertThat(totals())
@@ -116,35 +116,35 @@ class FilesTest {
             _ ->
                 slow.finish(
                     none,
-                    Redundancy.DEFAULT,
+                    RedundancyPolicy.DEFAULT,
                     "",
-                    it -> new FileChange.Put("slow", it, new TreeMap<>(), Precondition.NONE))));
+                    it -> new FileChange.Put("slow", it, new TreeMap<>(), FilePrecondition.NONE))));
     assertThat(cluster.await(clients.read(ONE, head("slow")))).isEqualTo(bytes);
   }
 
   @Test
   void aCommitThatComesAfterItsSegmentWasTakenOverIsWrittenAgain() throws ClusterException {
     put(ONE, "first", 5);
-    var released = new CompletableFuture<Done>();
+    var released = new CompletableFuture<Ack>();
     cluster.intercept((from, _, request, service) -> {
       if (!from.id().equals(ONE) || released.isDone()) {
         return service.handle(from, request);
       }
       return switch (request) {
-        case FileRequest.Change _ -> released.thenCompose(_ -> service.handle(from, request));
-        case MasterRequest<?> _ -> new CompletableFuture<Done>();
+        case FileRequest.ApplyChange _ -> released.thenCompose(_ -> service.handle(from, request));
+        case MasterRequest<?> _ -> new CompletableFuture<Ack>();
         default -> service.handle(from, request);
       };
     });
     var bytes = bytes(9);
     var late = clients.put(ONE, "late", bytes);
     cluster.runUntil(
-        "the segment is free", () -> !cluster.state().files().unsealed().getFirst().busy());
+        "the segment is free", () -> !cluster.state().files().unsealedSegments().getFirst().busy());
 
     var other = put(OTHER, "other", 3);
-    cluster.await(clients.on(OTHER, FileClient::release));
+    cluster.await(clients.on(OTHER, AsyncFileClient::release));
     assertThat(totals().segments()).isOne();
-    released.complete(Done.DONE);
+    released.complete(Ack.OK);
 
     cluster.await(late);
     assertThat(cluster.await(clients.read(OTHER, head("late")))).isEqualTo(bytes);
@@ -153,14 +153,14 @@ class FilesTest {
 
   @Test
   void aSpanIsWrittenWhileTheOneBeforeItWaitsButIsCommittedAfterIt() throws ClusterException {
-    var released = new CompletableFuture<Done>();
+    var released = new CompletableFuture<Ack>();
     var asked = new TreeSet<Integer>();
     var writtenUpTo = new AtomicLong();
     cluster.intercept((from, _, request, service) -> {
       if (request instanceof DatanodeRequest.Write write) {
         writtenUpTo.accumulateAndGet(write.offset() + write.data().byteSize(), Math::max);
       }
-      if (request instanceof FileRequest.Change(_, FileChange.Append append)) {
+      if (request instanceof FileRequest.ApplyChange(_, FileChange.AppendSpan append)) {
         asked.add(append.index());
         return released.thenCompose(_ -> service.handle(from, request));
       }
@@ -172,7 +172,7 @@ class FilesTest {
     cluster.run(Duration.ofSeconds(1));
     assertThat(asked).containsExactly(0);
 
-    released.complete(Done.DONE);
+    released.complete(Ack.OK);
     cluster.await(stored);
     assertThat(cluster.await(clients.read(OTHER, head("large")))).isEqualTo(bytes);
   }
@@ -187,7 +187,7 @@ class FilesTest {
     cluster.await(clients.on(OTHER, _ -> reader.read(0, 1)));
     long pid = segmentOf(id).slot().pid();
 
-    cluster.call(new FileRequest.Change(1, new FileChange.Purge(head("junk").id())));
+    cluster.call(new FileRequest.ApplyChange(1, new FileChange.Purge(head("junk").id())));
     cluster.runUntil("the segment is gone", () -> cluster.state().extent(pid).isEmpty());
     cluster.run(Duration.ofSeconds(30));
 
@@ -201,18 +201,18 @@ class FilesTest {
   void bytesThatDatanodesTakeForSoundAreStillProvedAgainstTheUpload() throws ClusterException {
     var bytes = put(ONE, "f", 10);
     var file = head("f");
-    var replicas = segmentOf(file.id()).slot().current().stream().map(Replica::node).toList();
+    var replicas = segmentOf(file.id()).slot().current().stream().map(ReplicaLocation::node).toList();
     var lying = new HashSet<>(replicas.subList(0, 2));
     cluster.intercept((from, to, request, service) ->
         request instanceof DatanodeRequest.Read && lying.contains(to)
-            ? completedFuture(new DatanodeRequest.Data(MemorySegment.ofArray(new byte[10])))
+            ? completedFuture(new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[10])))
             : service.handle(from, request));
 
     assertThat(cluster.await(clients.read(OTHER, file))).isEqualTo(bytes);
     var flaws = cluster.await(clients.on(OTHER, it -> it.reader(file.id()).check(0, 10)));
     assertThat(flaws)
-        .allMatch(Flaw::damaged)
-        .extracting(Flaw::node)
+        .allMatch(FileDefect::damaged)
+        .extracting(FileDefect::node)
         .containsExactlyInAnyOrderElementsOf(lying);
     lying.addAll(replicas);
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, file)))
@@ -222,7 +222,7 @@ class FilesTest {
   @Test
   void aFileWhoseReplicasAreAllGoneSaysWhereTheyWere() throws ClusterException {
     put(ONE, "f", 10);
-    var replicas = segmentOf(head("f").id()).slot().current().stream().map(Replica::node).toList();
+    var replicas = segmentOf(head("f").id()).slot().current().stream().map(ReplicaLocation::node).toList();
     replicas.forEach(cluster::kill);
 
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, head("f"))))
@@ -232,7 +232,7 @@ class FilesTest {
   @Test
   void aLostSegmentIsNotWrittenAgain() throws ClusterException {
     put(ONE, "lost", 10);
-    cluster.await(clients.on(ONE, FileClient::release));
+    cluster.await(clients.on(ONE, AsyncFileClient::release));
     destroyReplicas(segmentOf(head("lost").id()));
     cluster.run(Duration.ofSeconds(20));
     long start = cluster.clock.nanos();
@@ -253,9 +253,9 @@ class FilesTest {
         "it is lost",
         () ->
             cluster.state().extent(segment.slot().pid()).orElseThrow().phase()
-                == Extent.Phase.LOST);
+                == ExtentMetadata.Phase.LOST);
 
-    cluster.call(new FileRequest.Change(1, new FileChange.Purge(head("lost").id())));
+    cluster.call(new FileRequest.ApplyChange(1, new FileChange.Purge(head("lost").id())));
     cluster.call(new FileRequest.Collect());
 
     assertThat(totals().segments()).isZero();
@@ -269,27 +269,27 @@ class FilesTest {
     destroyReplicas(segment);
 
     var bytes = put(ONE, "next", 10);
-    cluster.await(clients.on(ONE, FileClient::release));
+    cluster.await(clients.on(ONE, AsyncFileClient::release));
 
-    assertThat(cluster.state().lease(Segment.volume(segment.id()))).isEmpty();
+    assertThat(cluster.state().lease(FileSegment.volume(segment.id()))).isEmpty();
     assertThat(cluster.await(clients.read(OTHER, head("next")))).isEqualTo(bytes);
   }
 
-  private void destroyReplicas(Segment segment) {
-    var nodes = segment.slot().current().stream().map(Replica::node).toList();
+  private void destroyReplicas(FileSegment segment) {
+    var nodes = segment.slot().current().stream().map(ReplicaLocation::node).toList();
     nodes.forEach(cluster::kill);
     nodes.forEach(node -> cluster.replaceDisk(node, 0));
     nodes.forEach(cluster::start);
   }
 
-  private Draft draftOf(String gateway, byte[] bytes) throws ClusterException {
+  private PendingUpload draftOf(String gateway, byte[] bytes) throws ClusterException {
     return cluster.await(
         clients.on(
             gateway,
             client -> {
-              var draft = client.draft();
+              var draft = client.newUpload();
               var span = MemorySegment.ofArray(bytes);
-              return draft.append(span, Redundancy.DEFAULT).thenApply(_ -> draft);
+              return draft.append(span, RedundancyPolicy.DEFAULT).thenApply(_ -> draft);
             }));
   }
 
@@ -309,7 +309,7 @@ class FilesTest {
     return cluster.state().files().head(path).orElseThrow();
   }
 
-  private Segment segmentOf(long version) throws ClusterException {
+  private FileSegment segmentOf(long version) throws ClusterException {
     return cluster.state().files().locate(version, 0).segments().getFirst();
   }
 

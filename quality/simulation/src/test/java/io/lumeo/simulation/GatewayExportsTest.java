@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.gateway.GatewayExports;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.gateway.GatewayNbdExports;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.server.NbdServer;
@@ -41,7 +41,7 @@ class GatewayExportsTest {
   private static final int EXTENT = 8 * BLOCK;
 
   private final SimulatedCluster cluster =
-      new SimulatedCluster(new Random(1), new Shape(new Geometry(BLOCK, 8), 1, 3, 2, 1, 1 << 22));
+      new SimulatedCluster(new Random(1), new Shape(new ExtentGeometry(BLOCK, 8), 1, 3, 2, 1, 1 << 22));
   private final List<NbdServer> servers = new ArrayList<>();
   private final List<SocketAddress> addresses = new ArrayList<>();
 
@@ -55,7 +55,7 @@ class GatewayExportsTest {
     for (var name : List.of("gateway-1", "gateway-2")) {
       var address = UnixDomainSocketAddress.of(directory.resolve(name));
       servers.add(
-          NbdServer.builder(new GatewayExports(cluster.gateway(name))).listen(address).start());
+          NbdServer.builder(new GatewayNbdExports(cluster.gateway(name))).listen(address).start());
       addresses.add(address);
     }
   }
@@ -170,7 +170,7 @@ class GatewayExportsTest {
     var task =
         new FutureTask<>(() -> {
           client.run();
-          return Done.DONE;
+          return Ack.OK;
         });
     Thread.ofPlatform().daemon().start(task);
     long deadline = System.nanoTime() + Timeouts.HANG.toNanos();
@@ -185,10 +185,10 @@ class GatewayExportsTest {
         told.add("%d+%d %s".formatted(offset / BLOCK, length / BLOCK, state));
   }
 
-  private static Done write(BlockDevice device, long offset, int lengthBytes, int value)
+  private static Ack write(BlockDevice device, long offset, int lengthBytes, int value)
       throws IOException {
     device.write(offset, MemorySegment.ofArray(filled(lengthBytes, value)));
-    return Done.DONE;
+    return Ack.OK;
   }
 
   private static byte[] read(BlockDevice device, long offset, int lengthBytes) throws IOException {

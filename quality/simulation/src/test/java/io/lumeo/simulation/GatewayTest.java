@@ -8,15 +8,15 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GatewayTest {
   private static final Shape THREE_DATANODES = Shape.SMALL.withNodes(3, 3, 2);
   private static final Shape LARGE_BLOCKS =
-      new Shape(new Geometry(64 << 10, 1), 3, 3, 1, 1, 8 << 20);
+      new Shape(new ExtentGeometry(64 << 10, 1), 3, 3, 1, 1, 8 << 20);
 
   @SeededTest(seeds = 3)
   void readsComeFromTheNearReplicaAndFromAnotherWhenThatIsSlow(Random random) throws Exception {
@@ -110,18 +110,18 @@ class GatewayTest {
   /// Limits the link to each datanode to 20 such requests per second, and counts them.
   private static AtomicInteger slowLinks(SimulatedCluster cluster, Class<?> kind) {
     var carried = new AtomicInteger();
-    var links = new HashMap<String, CompletableFuture<Done>>();
+    var links = new HashMap<String, CompletableFuture<Ack>>();
     cluster.intercept((from, to, request, service) -> {
       if (!kind.isInstance(request)) {
         return service.handle(from, request);
       }
       carried.incrementAndGet();
-      var sent = new CompletableFuture<Done>();
+      var sent = new CompletableFuture<Ack>();
       var before = links.put(to, sent);
       Runnable send =
-          () -> cluster.loop(to).schedule(seconds(0.05), () -> sent.complete(Done.DONE));
+          () -> cluster.loop(to).schedule(seconds(0.05), () -> sent.complete(Ack.OK));
       var _ =
-          (before == null ? CompletableFuture.completedFuture(Done.DONE) : before).thenRun(send);
+          (before == null ? CompletableFuture.completedFuture(Ack.OK) : before).thenRun(send);
       return sent.thenCompose(_ -> service.handle(from, request));
     });
     return carried;
@@ -184,7 +184,7 @@ class GatewayTest {
   @SeededTest(seeds = 3)
   void onePauseUnderManyWritesStrikesNobody(Random random) throws Exception {
     var story = new Scenario(random, THREE_DATANODES, 4, thin(3));
-    var before = story.allExtents().stream().map(Extent::generation).toList();
+    var before = story.allExtents().stream().map(ExtentMetadata::generation).toList();
     delayWrites(story.cluster, to -> to.equals("datanode-2") ? 0.9 : 0);
 
     var writes = Stream.of(0, 1, 2, 3).map(slot -> story.startWrite(slot, 2)).toList();
@@ -193,7 +193,7 @@ class GatewayTest {
     }
     story.cluster.run(seconds(2));
 
-    assertThat(story.allExtents()).map(Extent::generation).isEqualTo(before);
+    assertThat(story.allExtents()).map(ExtentMetadata::generation).isEqualTo(before);
   }
 
   private static void delayWrites(SimulatedCluster cluster, ToDoubleFunction<String> secondsAt) {
@@ -201,10 +201,10 @@ class GatewayTest {
       if (!(request instanceof DatanodeRequest.Write)) {
         return service.handle(from, request);
       }
-      var late = new CompletableFuture<Done>();
+      var late = new CompletableFuture<Ack>();
       cluster
           .loop(to)
-          .schedule(seconds(secondsAt.applyAsDouble(to)), () -> late.complete(Done.DONE));
+          .schedule(seconds(secondsAt.applyAsDouble(to)), () -> late.complete(Ack.OK));
       return late.thenCompose(_ -> service.handle(from, request));
     });
   }
@@ -227,7 +227,7 @@ class GatewayTest {
   @SeededTest(seeds = 3)
   void aGatewayThatReachesNoDatanodeHasNoneStruck(Random random) throws Exception {
     var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
-    story.cluster.partition(List.of("gateway-1"), story.cluster.names(Peer.Role.DATANODE));
+    story.cluster.partition(List.of("gateway-1"), story.cluster.names(PeerIdentity.Role.DATANODE));
 
     var write = story.startWrite(0, 2);
     story.cluster.run(seconds(25));
@@ -257,7 +257,7 @@ class GatewayTest {
   void writesWaitWhenTooManyAreUnflushed(Random random) throws Exception {
     var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
-    var diskIsBack = new CompletableFuture<Done>();
+    var diskIsBack = new CompletableFuture<Ack>();
     cluster.intercept((from, _, request, service) ->
         request instanceof DatanodeRequest.Flush
             ? diskIsBack.thenCompose(_ -> service.handle(from, request))
@@ -268,7 +268,7 @@ class GatewayTest {
     cluster.run(seconds(1));
     assertThat(writes).filteredOn(CompletableFuture::isDone).hasSize(256);
 
-    diskIsBack.complete(Done.DONE);
+    diskIsBack.complete(Ack.OK);
     assertThat(timeOf(story, writes.getLast())).isLessThan(seconds(1));
   }
 
@@ -281,8 +281,8 @@ class GatewayTest {
             .thenApply(reply ->
                 reply
                         instanceof
-                        MasterRequest.Renewed(var leases, var masters, var down, var _, var async)
-                    ? new MasterRequest.Renewed(leases, masters, down, List.of("datanode-2"), async)
+                        MasterRequest.RenewLeasesReply(var leases, var masters, var down, var _, var async)
+                    ? new MasterRequest.RenewLeasesReply(leases, masters, down, List.of("datanode-2"), async)
                     : reply));
     story.cluster.run(seconds(1));
 
@@ -305,7 +305,7 @@ class GatewayTest {
     var story = new Scenario(random);
     long before = story.volume.sizeBytes();
 
-    story.cluster.submit(new VolumeChange.Grow(VOLUME, 2 * before));
+    story.cluster.submit(new ClusterVolumeChange.Grow(VOLUME, 2 * before));
     story.cluster.run(seconds(1));
 
     story.cluster.write(story.volume, 2 * before - 1, 1, 7);
@@ -316,7 +316,7 @@ class GatewayTest {
   void aNewNameAndTheUuidMeanTheVolumeThatIsAttached(Random random) throws Exception {
     var story = new Scenario(random);
 
-    story.cluster.submit(new VolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
+    story.cluster.submit(new ClusterVolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
 
     assertThat(story.cluster.attach("gateway-1", "new")).isSameAs(story.volume);
     assertThat(story.cluster.attach("gateway-1", VOLUME)).isSameAs(story.volume);
@@ -330,7 +330,7 @@ class GatewayTest {
     var cluster = story.cluster;
     cluster.write(story.volume, 0, story.extentBytes, 2);
     cluster.pause("gateway-1");
-    cluster.names(Peer.Role.DATANODE).forEach(cluster::restart);
+    cluster.names(PeerIdentity.Role.DATANODE).forEach(cluster::restart);
     cluster.runUntil("the lease has ended", () -> cluster.state().leases().isEmpty());
 
     cluster.resume("gateway-1");
@@ -347,13 +347,13 @@ class GatewayTest {
     cluster.pause("gateway-1");
     var late = story.startWrite(0, 2);
     cluster.runUntil("the lease has ended", () -> cluster.state().leases().isEmpty());
-    var present = new VolumeChange.SnapshotOf(VOLUME, "now", "now", new TreeSet<>());
+    var present = new ClusterVolumeChange.SnapshotSpec(VOLUME, "now", "now", new TreeSet<>());
     cluster.submit(
-        new VolumeChange.Batch(
+        new ClusterVolumeChange.Batch(
             List.of(
-                new VolumeChange.Snapshot(List.of(present)),
-                new VolumeChange.Rollback(VOLUME, "now"),
-                new VolumeChange.Delete("now"))));
+                new ClusterVolumeChange.Snapshot(List.of(present)),
+                new ClusterVolumeChange.Rollback(VOLUME, "now"),
+                new ClusterVolumeChange.Delete("now"))));
 
     cluster.resume("gateway-1");
 
@@ -384,7 +384,7 @@ class GatewayTest {
     cluster.write(story.volume, 0, story.extentBytes, 2);
 
     cluster.await(cluster.gateway("gateway-1").stop());
-    cluster.names(Peer.Role.DATANODE).forEach(cluster::restart);
+    cluster.names(PeerIdentity.Role.DATANODE).forEach(cluster::restart);
 
     var next = cluster.gateway("gateway-2").attachAsync(VOLUME);
     assertThat(timeOf(story, next)).isLessThan(seconds(0.3));

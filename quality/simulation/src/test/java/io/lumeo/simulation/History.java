@@ -1,12 +1,12 @@
 package io.lumeo.simulation;
 
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
-import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// the faults end, the cluster must become healthy, and every volume is read again.
 final class History {
   /// Extents of four blocks of four bytes: all that happens meets in the same few bytes.
-  private static final Geometry TINY = new Geometry(4, 4);
+  private static final ExtentGeometry TINY = new ExtentGeometry(4, 4);
 
   private static final int STEPS = 120;
 
@@ -83,7 +83,7 @@ final class History {
       var command = decoded(entry);
       trace.add(() -> "  commit %s = %s".formatted(Trace.brief(command), Trace.brief(outcome)));
       upgrade.check(command);
-      models.follow(command, (Outcome) outcome, state);
+      models.follow(command, (MetadataCommandResult) outcome, state);
       inspector.check();
     });
   }
@@ -243,8 +243,8 @@ final class History {
   }
 
   /// A log entry is a leader epoch and a command.
-  private static Command decoded(byte[] entry) {
-    return CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+  private static MetadataCommand decoded(byte[] entry) {
+    return MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
   }
 
   private static final class NotWhole extends AssertionError {

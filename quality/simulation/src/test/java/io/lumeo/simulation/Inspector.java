@@ -4,14 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Node;
-import io.lumeo.cluster.metadata.Target;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.PlacementResult;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.status.TierSpace;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.status.PerformanceTierSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,7 +36,7 @@ final class Inspector {
 
   private final SimulatedCluster cluster;
   private final Excuses excuses;
-  private final Geometry geometry;
+  private final ExtentGeometry geometry;
 
   /// The content of each generation that has been seen closed.
   private final Map<Generation, int[]> contents = new HashMap<>();
@@ -50,7 +50,7 @@ final class Inspector {
   /// Checks that the current replicas of each closed extent exist, are equal and never change.
   void check() {
     for (var extent : extents()) {
-      if (extent.phase() == Extent.Phase.CLOSED && extent.generation() != 0) {
+      if (extent.phase() == ExtentMetadata.Phase.CLOSED && extent.generation() != 0) {
         extent.current().forEach(node -> checkReplica(extent, node));
       }
     }
@@ -77,7 +77,7 @@ final class Inspector {
 
   /// The state keeps its own invariants, those of space among them.
   void checkState() {
-    var violations = cluster.state().violations();
+    var violations = cluster.state().invariantViolations();
     if (!violations.isEmpty()) {
       throw new AssertionError("the masters' state is unclean: " + violations);
     }
@@ -135,28 +135,28 @@ final class Inspector {
     return state.blockedReservations(100).stream().anyMatch(why -> why.contains("performance tier"))
         || state.extentsToRepair(100).stream()
             .anyMatch(extent ->
-                state.placeReplica(extent.pid(), Set.of()) instanceof Target.None(var why)
+                state.placeReplica(extent.pid(), Set.of()) instanceof PlacementResult.None(var why)
                     && why.contains("performance tier"));
   }
 
   /// Masters that have applied the same commands must have the same state, to the byte.
   void checkMastersAgree() throws IOException {
     var newest = image(cluster.state());
-    for (var master : cluster.names(Peer.Role.MASTER)) {
+    for (var master : cluster.names(PeerIdentity.Role.MASTER)) {
       var state = cluster.state(master);
-      if (state.lastDecision() == cluster.state().lastDecision()
+      if (state.lastCommandIndex() == cluster.state().lastCommandIndex()
           && !Arrays.equals(image(state), newest)) {
         throw new AssertionError("the state of %s differs from the others'".formatted(master));
       }
     }
   }
 
-  private @Nullable String flaw(Node node) {
+  private @Nullable String flaw(DatanodeMetadata node) {
     long heldBytes = 0;
     for (var store : cluster.stores(node.id())) {
       heldBytes += store.usedBytes();
       for (long pid : pids(store)) {
-        if (!cluster.state().isWanted(pid, node.id())) {
+        if (!cluster.state().shouldKeepReplica(pid, node.id())) {
           return "%s keeps extent %d, which is garbage there".formatted(node.id(), pid);
         }
       }
@@ -177,7 +177,7 @@ final class Inspector {
   }
 
   /// When idle, pinned extents are in the performance tier, and the others leave free space there.
-  private @Nullable String flaw(Node node, MemoryExtentStore tier) {
+  private @Nullable String flaw(DatanodeMetadata node, MemoryExtentStore tier) {
     long pinnedBytes = 0;
     for (var extent : cluster.state().extentsOn(node.id(), 0, 100)) {
       pinnedBytes += extent.pinned() ? geometry.extentBytes() : 0;
@@ -191,13 +191,13 @@ final class Inspector {
           .formatted(node.id(), pinnedBytes, tier.capacityBytes());
     }
     var report = requireNonNull(cluster.datanode(node.id()).status().performance());
-    return TierSpace.of(report).sinksFaster(false)
+    return PerformanceTierSpace.of(report).shouldDemoteFaster(false)
         ? "nothing sinks from the full performance tier of " + node.id()
         : null;
   }
 
-  private boolean isWhole(Extent extent) {
-    if (extent.phase() != Extent.Phase.CLOSED || extent.pending() != 0) {
+  private boolean isWhole(ExtentMetadata extent) {
+    if (extent.phase() != ExtentMetadata.Phase.CLOSED || extent.pendingGeneration() != 0) {
       return false;
     }
     return extent.generation() == 0
@@ -208,7 +208,7 @@ final class Inspector {
                 .allMatch(store -> store != null && store.damagedBlocks(extent.pid()).isEmpty()));
   }
 
-  private void checkReplica(Extent extent, String node) {
+  private void checkReplica(ExtentMetadata extent, String node) {
     var store = holder(extent.pid(), node);
     if (store == null) {
       if (!excuses.hasLostDisk(node) && cluster.stores(node).stream().allMatch(Inspector::works)) {
@@ -255,9 +255,9 @@ final class Inspector {
 
   /// Those that a volume or a file refers to. One that a rollback has left behind is never
   /// recovered.
-  private Collection<Extent> extents() {
+  private Collection<ExtentMetadata> extents() {
     var state = cluster.state();
-    var extents = new TreeMap<Long, Extent>();
+    var extents = new TreeMap<Long, ExtentMetadata>();
     for (var volume : state.volumes(null, 100)) {
       for (var slot : state.slots(volume.uuid(), 0, 100)) {
         extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
@@ -273,7 +273,7 @@ final class Inspector {
     return extents.values();
   }
 
-  private List<Slot> slotsOf(long id) {
+  private List<ExtentSlot> slotsOf(long id) {
     var segment =
         cluster
             .state()

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -65,7 +65,7 @@ class LeasesAndSnapshotsTest {
     var it = new Scenario(random);
     it.cluster.intercept((from, _, request, service) ->
         request instanceof GatewayRequest<?>
-            ? new CompletableFuture<Done>()
+            ? new CompletableFuture<Ack>()
             : service.handle(from, request));
 
     it.cluster.snapshot(Scenario.VOLUME, "snapshot");
@@ -93,7 +93,7 @@ class LeasesAndSnapshotsTest {
   void anExtentThatALateRequestOpenedDoesNotBlockSnapshots(Random random) throws IOException {
     var it = new Scenario(random);
     it.cluster.snapshot(Scenario.VOLUME, "first");
-    it.cluster.call(new MasterRequest.Open(it.volume.lease(), 0, 0, List.of()));
+    it.cluster.call(new MasterRequest.OpenSlot(it.volume.lease(), 0, 0, List.of()));
 
     it.cluster.snapshot(Scenario.VOLUME, "second");
 
@@ -114,7 +114,7 @@ class LeasesAndSnapshotsTest {
         .map(Problem::message)
         .anyMatch(line -> line.contains("cannot be recovered"));
 
-    it.cluster.submit(new VolumeChange.Delete(Scenario.VOLUME));
+    it.cluster.submit(new ClusterVolumeChange.Delete(Scenario.VOLUME));
     it.cluster.call(new AdminRequest.RemoveNode(node));
     it.cluster.run(seconds(1));
     assertThat(it.status().problems())
@@ -125,14 +125,14 @@ class LeasesAndSnapshotsTest {
   @SeededTest(seeds = 3, nightly = 100)
   void aVolumeIsDeletedOnlyWhenNobodyUsesItAndItsSpaceComesBack(Random random) throws IOException {
     var it = new Scenario(random);
-    var delete = new VolumeChange.Delete(Scenario.VOLUME);
+    var delete = new ClusterVolumeChange.Delete(Scenario.VOLUME);
     assertRefused(() -> it.cluster.submit(delete), Code.REFUSED, "in use at gateway gateway-1");
 
     it.cluster.kill("gateway-1");
     it.cluster.submit(delete);
 
     it.cluster.runUntil("all is free", () -> it.cluster.state().space().allocatedBytes() == 0);
-    assertThat(it.cluster.names(Peer.Role.DATANODE))
+    assertThat(it.cluster.names(PeerIdentity.Role.DATANODE))
         .allMatch(node -> it.store(node).usedBytes() == 0);
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,7 +67,7 @@ class LinearizableReadsTest {
   void theLogConfirmsIfTheFollowersDoNot(Random random) throws IOException {
     var cluster = masters(random, 3);
     cluster.intercept((from, _, request, service) ->
-        request instanceof AdminRequest.ListEnrolled
+        request instanceof AdminRequest.ListEnrolledPeers
             ? new CompletableFuture<>()
             : service.handle(from, request));
     int before = cluster.log.confirmations();
@@ -95,7 +95,7 @@ class LinearizableReadsTest {
     var cluster = masters(random, 3);
     var follower = followers(cluster).getFirst();
 
-    var answer = cluster.master(follower).handle(new Peer(Peer.Role.ADMIN, "admin"), READ);
+    var answer = cluster.master(follower).handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
 
     assertThatThrownBy(() -> cluster.await(answer))
         .hasMessage("master %s is not the leader; try %s", follower, cluster.leader());
@@ -111,10 +111,10 @@ class LinearizableReadsTest {
 
   private static List<String> followers(SimulatedCluster cluster) {
     var leader = cluster.leader();
-    return cluster.names(Peer.Role.MASTER).stream().filter(it -> !it.equals(leader)).toList();
+    return cluster.names(PeerIdentity.Role.MASTER).stream().filter(it -> !it.equals(leader)).toList();
   }
 
   private static CompletableFuture<? extends Record> atLeader(SimulatedCluster cluster) {
-    return cluster.master(cluster.leader()).handle(new Peer(Peer.Role.ADMIN, "admin"), READ);
+    return cluster.master(cluster.leader()).handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
   }
 }

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.gateway.AttachedVolume;
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.problem.Problem;
@@ -41,7 +41,7 @@ class LostExtentsTest {
     it.cluster.kill(node);
     it.cluster.setDisks(node, List.of(disk));
     it.cluster.start(node);
-    it.cluster.runUntil("it is recovered", () -> it.extent(0).phase() == Extent.Phase.CLOSED);
+    it.cluster.runUntil("it is recovered", () -> it.extent(0).phase() == ExtentMetadata.Phase.CLOSED);
     assertThat(it.cluster.read(volume, 0, 1)).containsExactly(1);
     it.cluster.write(volume, 0, 1, 4);
   }
@@ -127,7 +127,7 @@ class LostExtentsTest {
   }
 
   private static AdminRequest.Salvage salvage(Scenario it, boolean discard) throws IOException {
-    var lost = it.cluster.call(new AdminRequest.ListUnreadable(VOLUME)).extents();
+    var lost = it.cluster.call(new AdminRequest.ListUnreadableExtents(VOLUME)).extents();
     assertThat(lost).singleElement().matches(extent -> extent.slot().index() == 0);
     return new AdminRequest.Salvage(VOLUME, List.of(lost.getFirst().slot().pid()), discard);
   }

@@ -9,10 +9,10 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.testing.SeededTest;
@@ -60,10 +60,10 @@ class MasterFailuresTest {
     it.cluster.start(old);
     it.cluster.run(seconds(3));
 
-    var status = it.ask(old, new AdminRequest.Status(true));
+    var status = it.ask(old, new AdminRequest.GetStatus(true));
     assertThat(status.masters().leader()).isEqualTo(it.cluster.leader()).isNotEqualTo(old);
     assertThat(it.cluster.state(old).volume("meanwhile")).isPresent();
-    assertThat(it.cluster.names(Peer.Role.MASTER))
+    assertThat(it.cluster.names(PeerIdentity.Role.MASTER))
         .filteredOn(name -> it.cluster.master(name).metrics().leader())
         .containsExactly(it.cluster.leader());
     assertThat(it.cluster.master(old).metrics().metadataCount()).isEqualTo(2 + 5);
@@ -76,7 +76,7 @@ class MasterFailuresTest {
     var left = it.cluster.leader();
     var dead = it.followers();
     dead.forEach(it.cluster::kill);
-    long decision = it.cluster.state().lastDecision();
+    long decision = it.cluster.state().lastCommandIndex();
 
     var listed = it.ask(left, new AdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
@@ -85,12 +85,12 @@ class MasterFailuresTest {
         () -> it.ask(left, new AdminRequest.ListVolumes(null, 10, false)),
         Code.NOT_LEADER,
         "master");
-    assertThat(it.ask(left, new AdminRequest.Status(true)).problems().getFirst().message())
+    assertThat(it.ask(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
         .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));
     it.assertFilled(it.volume, 2);
-    assertThat(it.cluster.state().lastDecision()).isEqualTo(decision);
+    assertThat(it.cluster.state().lastCommandIndex()).isEqualTo(decision);
 
     dead.forEach(it.cluster::start);
     long back = it.cluster.clock.nanos();
@@ -99,16 +99,16 @@ class MasterFailuresTest {
 
     assertThat(Duration.ofNanos(it.cluster.clock.nanos() - back)).isLessThan(seconds(10));
     assertThat(it.status().stale()).isFalse();
-    assertThat(it.status().datanodes()).allMatch(ClusterStatus.Datanode::up);
+    assertThat(it.status().datanodes()).allMatch(ClusterStatus.DatanodeInfo::up);
   }
 
   @SeededTest(seeds = 1, nightly = 100)
   void withoutAMajorityFilesAreListedAsPossiblyOldButNoKeyIsGivenOut(Random random)
       throws IOException {
     var it = new Scenario(random);
-    var empty = new FileChange.Content(0, 0, null, "etag");
-    var put = new FileChange.Put("a", empty, new TreeMap<>(), Precondition.NONE);
-    var file = it.cluster.call(new FileRequest.Change(1, put));
+    var empty = new FileChange.UploadContent(0, 0, null, "etag");
+    var put = new FileChange.Put("a", empty, new TreeMap<>(), FilePrecondition.NONE);
+    var file = it.cluster.call(new FileRequest.ApplyChange(1, put));
     var query = FileQuery.of(FileQuery.Scope.CURRENT, "", "/");
     assertThat(it.cluster.call(new FileRequest.ListFiles(query, true)).stale()).isFalse();
     var left = it.cluster.leader();
@@ -119,7 +119,7 @@ class MasterFailuresTest {
     assertThat(page.stale()).isTrue();
     assertThat(page.files()).containsExactly(file.version());
     assertThat(it.ask(left, new FileRequest.GetVersion(file.id(), true)))
-        .isEqualTo(new FileRequest.Found(file.version(), true));
+        .isEqualTo(new FileRequest.VersionReply(file.version(), true));
     for (var request :
         List.<FileRequest<?>>of(
             new FileRequest.ListFiles(query, false),
@@ -177,8 +177,8 @@ class MasterFailuresTest {
             it.cluster
                 .master(leader)
                 .handle(
-                    new Peer(Peer.Role.GATEWAY, "gateway-2"),
-                    new MasterRequest.Renew(status, List.of())))
+                    new PeerIdentity(PeerIdentity.Role.GATEWAY, "gateway-2"),
+                    new MasterRequest.RenewLeases(status, List.of())))
         .isCompleted();
   }
 }

@@ -9,11 +9,11 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
@@ -34,14 +34,14 @@ class MasterRollbackTest {
     int entries = cluster.log.size();
     it.fill(2);
     cluster.run(seconds(2));
-    long lastDecision = cluster.state().lastDecision();
+    long lastDecision = cluster.state().lastCommandIndex();
     var witnesses = List.of("datanode-1", "datanode-2", "datanode-3");
     witnesses.forEach(cluster::kill);
 
     cluster.rollBackMasters(entries);
     cluster.start("datanode-4");
-    for (int i = 0; cluster.state().lastDecision() <= lastDecision; i++) {
-      cluster.call(new AdminRequest.AddToken("token-" + i, Peer.Role.GATEWAY, seconds(60)));
+    for (int i = 0; cluster.state().lastCommandIndex() <= lastDecision; i++) {
+      cluster.call(new AdminRequest.AddToken("token-" + i, PeerIdentity.Role.GATEWAY, seconds(60)));
       cluster.log.depose();
     }
     assertThat(it.status().haltReason())
@@ -49,7 +49,7 @@ class MasterRollbackTest {
     assertThatThrownBy(() -> cluster.attach("gateway-2", "ones"))
         .isInstanceOf(ClusterException.class);
 
-    var deletions = it.watch(DatanodeRequest.Delete.class);
+    var deletions = it.watch(DatanodeRequest.DeleteReplicas.class);
     witnesses.forEach(cluster::start);
     cluster.run(seconds(30));
     assertRefused(() -> cluster.attach("gateway-2", Scenario.VOLUME), Code.FAILED, "rolled back");
@@ -74,8 +74,8 @@ class MasterRollbackTest {
     it.cluster.rollBackMasters(entries);
     assertThat(it.status().problem(ProblemCode.ROLLBACK_DETECTED)).isPresent();
 
-    it.cluster.names(Peer.Role.DATANODE).forEach(it.cluster::kill);
-    it.cluster.names(Peer.Role.MASTER).forEach(it.cluster::restart);
+    it.cluster.names(PeerIdentity.Role.DATANODE).forEach(it.cluster::kill);
+    it.cluster.names(PeerIdentity.Role.MASTER).forEach(it.cluster::restart);
     assertThat(it.status().problem(ProblemCode.ROLLBACK_DETECTED)).isPresent();
   }
 
@@ -98,7 +98,7 @@ class MasterRollbackTest {
     cluster.create("served", 1, SimulatedCluster.thin(1));
     cluster.run(seconds(30));
 
-    var deletions = it.watch(DatanodeRequest.Delete.class);
+    var deletions = it.watch(DatanodeRequest.DeleteReplicas.class);
     cluster.start("datanode-1");
     cluster.run(seconds(30));
 
@@ -114,10 +114,10 @@ class MasterRollbackTest {
     var cluster = it.cluster;
     it.detach();
     cluster.run(seconds(5));
-    var compared = new CompletableFuture<Done>();
-    var deletions = new ArrayList<Request<?>>();
+    var compared = new CompletableFuture<Ack>();
+    var deletions = new ArrayList<ClusterRequest<?>>();
     cluster.intercept((from, _, request, service) -> {
-      if (request instanceof DatanodeRequest.Delete) {
+      if (request instanceof DatanodeRequest.DeleteReplicas) {
         deletions.add(request);
       }
       return request instanceof DatanodeRequest.CheckHistory
@@ -125,23 +125,23 @@ class MasterRollbackTest {
           : service.handle(from, request);
     });
 
-    long lost = cluster.state().lastDecision() + 1;
-    var master = new Peer(Peer.Role.MASTER, cluster.leader());
+    long lost = cluster.state().lastCommandIndex() + 1;
+    var master = new PeerIdentity(PeerIdentity.Role.MASTER, cluster.leader());
     var moved = it.extent(0);
     var target =
-        cluster.names(Peer.Role.DATANODE).stream()
+        cluster.names(PeerIdentity.Role.DATANODE).stream()
             .filter(node -> !moved.current().contains(node))
             .findFirst()
             .orElseThrow();
     var datanode = cluster.datanode(target);
     var preparation =
-        new DatanodeRequest.Preparation(
-            moved.pid(), lost, 0, 0, 0, true, false, DatanodeRequest.Session.FRESH);
-    var newReplica = new DatanodeRequest.Prepare(List.of(preparation));
+        new DatanodeRequest.PrepareEntry(
+            moved.pid(), lost, 0, 0, 0, true, false, DatanodeRequest.SessionMode.FRESH);
+    var newReplica = new DatanodeRequest.PrepareReplicas(List.of(preparation));
     cluster.await(datanode.handle(master, newReplica));
     cluster.await(datanode.handle(master, new DatanodeRequest.CheckHistory(target, lost)));
     cluster.run(seconds(2));
-    compared.complete(Done.DONE);
+    compared.complete(Ack.OK);
     cluster.run(seconds(5));
 
     assertThat(deletions).isEmpty();

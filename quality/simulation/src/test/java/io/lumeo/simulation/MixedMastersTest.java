@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Random;
@@ -20,8 +20,8 @@ class MixedMastersTest {
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
     var it = new Scenario(new Random(1));
     var rule =
-        new DirectoryRule("", Duration.ofHours(1), Duration.ofHours(1), new Redundancy(3, null));
-    var newer = new FileRequest.Change(1, new FileChange.SetRule(rule));
+        new DirectoryRule("", Duration.ofHours(1), Duration.ofHours(1), new RedundancyPolicy(3, null));
+    var newer = new FileRequest.ApplyChange(1, new FileChange.SetRule(rule));
     it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
 
     assertRefused(

@@ -3,15 +3,15 @@ package io.lumeo.simulation;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,12 +52,12 @@ final class Nemesis {
           DatanodeRequest.Write.class,
           DatanodeRequest.Flush.class,
           DatanodeRequest.Read.class,
-          DatanodeRequest.Prepare.class,
-          DatanodeRequest.Sync.class,
-          MasterRequest.Renew.class,
-          MasterRequest.Open.class,
-          MasterRequest.Close.class,
-          GatewayRequest.Drain.class);
+          DatanodeRequest.PrepareReplicas.class,
+          DatanodeRequest.Resync.class,
+          MasterRequest.RenewLeases.class,
+          MasterRequest.OpenSlot.class,
+          MasterRequest.CloseExtents.class,
+          GatewayRequest.DrainExtents.class);
 
   private final SimulatedCluster cluster;
   private final Random random;
@@ -93,7 +93,7 @@ final class Nemesis {
   void strike() {
     var fault = pick(faults);
     if (random.nextBoolean()) {
-      ambushes.put(fault == Fault.TAKEOVER ? MasterRequest.Renew.class : pick(MOMENTS), fault);
+      ambushes.put(fault == Fault.TAKEOVER ? MasterRequest.RenewLeases.class : pick(MOMENTS), fault);
     } else {
       var leader = random.nextInt(6) == 0 ? cluster.log.leader() : null;
       inflict(fault, leader != null ? leader : pick(cluster.names(pick(roles()))));
@@ -101,15 +101,15 @@ final class Nemesis {
   }
 
   /// Hears of each request as it arrives.
-  void notice(Peer from, String to, Request<?> request, Service service) {
+  void notice(PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service) {
     if (stopped) {
       return;
     }
     if (echoes && !(request instanceof AdminRequest<?>) && random.nextInt(4) == 0) {
       echo(from, to, request, service);
     }
-    if (request instanceof DatanodeRequest.Sync sync
-        && sync.mode() == DatanodeRequest.SyncMode.FINAL) {
+    if (request instanceof DatanodeRequest.Resync sync
+        && sync.mode() == DatanodeRequest.ResyncMode.FINAL) {
       meddle(from, to, sync, service);
     }
     // A session that begins may be a replay, in which replicas hold older bytes for a moment.
@@ -156,32 +156,32 @@ final class Nemesis {
   /// The last round of a copy trusts that its extent stays as it is, and that the replica is kept.
   /// So a client opens, writes and closes it; or the deletion arrives that a master might have sent
   /// just before it chose this datanode.
-  private void meddle(Peer from, String to, DatanodeRequest.Sync sync, Service service) {
+  private void meddle(PeerIdentity from, String to, DatanodeRequest.Resync sync, RpcHandler service) {
     int dice = random.nextInt(8);
     if (dice == 0) {
       after(Duration.ofNanos(random.nextInt(20_000_000)), () -> clients.writeBriefly(sync.pid()));
     } else if (dice == 1) {
-      echo(from, to, new DatanodeRequest.Delete(sync.decision() - 1, List.of(sync.pid())), service);
+      echo(from, to, new DatanodeRequest.DeleteReplicas(sync.commandIndex() - 1, List.of(sync.pid())), service);
     }
   }
 
   /// Delivers a request once more, long after it has been answered.
-  private void echo(Peer from, String to, Request<?> request, Service service) {
+  private void echo(PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service) {
     var loop = cluster.loop(to);
     loop.schedule(
         awhile(),
         () -> {
           if (!stopped) {
             var reply = service.handle(from, request);
-            trace.message(new Peer(from.role(), "an echo of " + from.id()), to, request, reply);
-            loop.when(reply, _ -> {}, _ -> {});
+            trace.message(new PeerIdentity(from.role(), "an echo of " + from.id()), to, request, reply);
+            loop.onComplete(reply, _ -> {}, _ -> {});
           }
         });
   }
 
   private void inflict(Fault fault, String victim) {
     var datanode =
-        cluster.stores(victim).isEmpty() ? pick(cluster.names(Peer.Role.DATANODE)) : victim;
+        cluster.stores(victim).isEmpty() ? pick(cluster.names(PeerIdentity.Role.DATANODE)) : victim;
     var store = pick(cluster.stores(datanode));
     trace.add(() ->
         "FAULT %s of %s"
@@ -283,7 +283,7 @@ final class Nemesis {
   /// Takes a gateway from the masters but not from its clients, and sends others to its volumes.
   /// Sometimes the leader stays with it, and the other masters elect a new one.
   private void takeOver(String victim) {
-    var holders = cluster.state().leases().stream().map(Holder::gateway).toList();
+    var holders = cluster.state().leases().stream().map(LeaseHolder::gateway).toList();
     var gateway =
         holders.contains(victim) ? victim : holders.isEmpty() ? "gateway-1" : pick(holders);
     var leader = cluster.log.leader();
@@ -296,8 +296,8 @@ final class Nemesis {
       pause(gateway, time);
     } else {
       var minority = how == 2 || leader == null ? List.of(gateway) : List.of(gateway, leader);
-      var others = new ArrayList<>(cluster.names(Peer.Role.MASTER));
-      others.addAll(cluster.names(Peer.Role.GATEWAY));
+      var others = new ArrayList<>(cluster.names(PeerIdentity.Role.MASTER));
+      others.addAll(cluster.names(PeerIdentity.Role.GATEWAY));
       others.removeAll(minority);
       cluster.partition(minority, others);
       after(time, cluster.network::heal);
@@ -339,7 +339,7 @@ final class Nemesis {
   }
 
   /// Or are fragments, of which the histories have two to spare.
-  private boolean haveOtherReplicas(List<Extent> extents, String datanode) {
+  private boolean haveOtherReplicas(List<ExtentMetadata> extents, String datanode) {
     return extents.stream()
         .filter(extent -> cluster.state().stripes().ofFragment(extent.pid()).isEmpty())
         .noneMatch(extent -> extent.current().equals(List.of(datanode)));
@@ -381,8 +381,8 @@ final class Nemesis {
     return Duration.ofMillis(random.nextInt(500));
   }
 
-  private static List<Peer.Role> roles() {
-    return List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.DATANODE, Peer.Role.GATEWAY);
+  private static List<PeerIdentity.Role> roles() {
+    return List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY);
   }
 
   private <T> T pick(List<T> choices) {

@@ -2,8 +2,8 @@ package io.lumeo.simulation;
 
 import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.FileChange;
 
@@ -14,9 +14,9 @@ final class NextVersion {
 
   private NextVersion() {}
 
-  /// Replaces [CommandCodec#since].
-  static ProtocolVersion requiredBy(Command command) {
-    return introduces(command) ? NUMBER : CommandCodec.since(command);
+  /// Replaces [MetadataCommandCodec#requiredVersion].
+  static ProtocolVersion requiredBy(MetadataCommand command) {
+    return introduces(command) ? NUMBER : MetadataCommandCodec.requiredVersion(command);
   }
 
   /// Whether the record or field in this line of a [Recording] counts as new.
@@ -24,10 +24,10 @@ final class NextVersion {
     return line.matches("(record|field) FileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
   }
 
-  private static boolean introduces(Command command) {
-    return command instanceof Command.Batch batch
+  private static boolean introduces(MetadataCommand command) {
+    return command instanceof MetadataCommand.Batch batch
         ? batch.commands().stream().anyMatch(NextVersion::introduces)
-        : command instanceof Command.ChangeFiles files
+        : command instanceof MetadataCommand.ChangeFiles files
             && !(files.change() instanceof FileChange.SetProperty);
   }
 }

@@ -6,13 +6,13 @@ import static io.lumeo.simulation.SimulatedCluster.thick;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -29,7 +29,7 @@ class NodesComeAndGoTest {
       throws IOException {
     var it = new Scenario(random);
     var node = it.holder();
-    var located = it.allExtents().stream().map(Extent::located).toList();
+    var located = it.allExtents().stream().map(ExtentMetadata::located).toList();
     it.cluster.call(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
     assertThat(it.status(node).safeToStop()).isTrue();
 
@@ -38,7 +38,7 @@ class NodesComeAndGoTest {
     it.cluster.await(it.startWrite(0, 2));
     it.cluster.run(seconds(30));
 
-    assertThat(it.allExtents().stream().map(Extent::located)).isEqualTo(located);
+    assertThat(it.allExtents().stream().map(ExtentMetadata::located)).isEqualTo(located);
     assertThat(it.status().healing().waiting())
         .anyMatch(wait -> wait.reason().contains(node + " is down for maintenance"));
 
@@ -123,7 +123,7 @@ class NodesComeAndGoTest {
     assertThat(it.status("datanode-4").extents()).as("nothing moves unasked").isZero();
 
     it.cluster.call(new AdminRequest.Rebalance(true));
-    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     var used = it.status().datanodes().stream().map(node -> node.space().usedBytes()).toList();
     assertThat(Collections.max(used) - Collections.min(used))
@@ -137,11 +137,11 @@ class NodesComeAndGoTest {
     var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(2));
     it.cluster.create("unwritten", 24, thick(2));
     join(it, "datanode-4");
-    it.cluster.call(new AdminRequest.Scan());
+    it.cluster.call(new AdminRequest.ScanSpace());
     long allocated = it.status().space().allocatedBytes();
 
     it.cluster.call(new AdminRequest.Rebalance(true));
-    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     var each = it.status().datanodes().stream().map(node -> node.space().allocatedBytes()).toList();
     assertThat(Collections.max(each) - Collections.min(each))
@@ -185,12 +185,12 @@ class NodesComeAndGoTest {
     for (int slot = 0; slot < it.extents; slot++) {
       it.cluster.await(it.startWrite(slot, 2));
     }
-    it.cluster.call(new AdminRequest.Scan());
+    it.cluster.call(new AdminRequest.ScanSpace());
     long used = it.status().space().usedBytes();
     join(it, "datanode-3");
 
     it.cluster.call(new AdminRequest.Rebalance(true));
-    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     assertThat(it.status("datanode-3").extents()).isPositive();
     assertThat(it.status().space().usedBytes()).isEqualTo(used);
@@ -232,7 +232,7 @@ class NodesComeAndGoTest {
   void aDecommissionReportsAReservationThatFitsNoPerformanceTier(Random random) throws IOException {
     long tierBytes = 4L * Shape.SMALL.geometry().extentBytes();
     var it = new Scenario(random, Shape.SMALL.withNodes(1, 2, 1).withTier(tierBytes), 1, thin(1));
-    it.cluster.create("unwritten", 4, new VolumeChange.Options(1, 1, false, null, true));
+    it.cluster.create("unwritten", 4, new ClusterVolumeChange.Options(1, 1, false, null, true));
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(20));
 
@@ -269,7 +269,7 @@ class NodesComeAndGoTest {
     var forEver = Duration.ofSeconds(Long.MAX_VALUE);
 
     assertRefused(
-        () -> cluster.call(new AdminRequest.AddToken("secret", Peer.Role.DATANODE, forEver)),
+        () -> cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
         Code.INVALID,
         "at most");
   }
@@ -290,7 +290,7 @@ class NodesComeAndGoTest {
     }
 
     assertThat(it.status().masters().members())
-        .extracting(ReplicatedLog.Member::node)
+        .extracting(ReplicatedLog.RaftMember::node)
         .containsExactly("master-4", "master-5", "master-6");
     it.assertFilled(it.volume, 4);
   }
@@ -322,16 +322,16 @@ class NodesComeAndGoTest {
   @SeededTest(seeds = 1)
   void aTokenLetsOneNodeJoinOnce(Random random) throws IOException {
     var cluster = new SimulatedCluster(random, Shape.SMALL);
-    cluster.call(new AdminRequest.AddToken("secret", Peer.Role.DATANODE, Duration.ofHours(1)));
+    cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
     var leader = cluster.master(cluster.leader());
-    var first = new Peer(Peer.Role.DATANODE, "first");
+    var first = new PeerIdentity(PeerIdentity.Role.DATANODE, "first");
 
-    cluster.await(leader.spendToken("secret", first, "key"));
-    cluster.await(leader.spendToken("secret", first, "key"));
+    cluster.await(leader.redeemToken("secret", first, "key"));
+    cluster.await(leader.redeemToken("secret", first, "key"));
 
-    var second = new Peer(Peer.Role.DATANODE, "second");
+    var second = new PeerIdentity(PeerIdentity.Role.DATANODE, "second");
     assertRefused(
-        () -> cluster.await(leader.spendToken("secret", second, "key")),
+        () -> cluster.await(leader.redeemToken("secret", second, "key")),
         Code.DENIED,
         "already been used");
   }

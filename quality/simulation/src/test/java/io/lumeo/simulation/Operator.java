@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,14 +37,14 @@ final class Operator {
     var uuid = "vol" + ++names;
     int replicas = pick(List.of(1, 2, 2, 3, 3, 3));
     var options =
-        new VolumeChange.Options(
+        new ClusterVolumeChange.Options(
             replicas,
             replicas > 1 && random.nextInt(8) == 0 ? 2 : 1,
             random.nextInt(3) == 0,
-            random.nextInt(4) == 0 ? pick(cluster.names(Peer.Role.DATANODE)) : null,
+            random.nextInt(4) == 0 ? pick(cluster.names(PeerIdentity.Role.DATANODE)) : null,
             cluster.shape.tierBytes() > 0 && random.nextInt(3) == 0);
     long sizeBytes = (1 + random.nextInt(2)) * cluster.shape.geometry().extentBytes();
-    submit(new VolumeChange.Create(uuid, uuid, sizeBytes, options, new TreeSet<>()));
+    submit(new ClusterVolumeChange.Create(uuid, uuid, sizeBytes, options, new TreeSet<>()));
     return uuid;
   }
 
@@ -66,14 +66,14 @@ final class Operator {
     } else {
       var uuid = "clone" + ++names;
       var thick = random.nextInt(3) == 0 ? Boolean.valueOf(random.nextBoolean()) : null;
-      submit(new VolumeChange.Clone(pick(all).uuid(), uuid, uuid, thick, new TreeSet<>()));
+      submit(new ClusterVolumeChange.Clone(pick(all).uuid(), uuid, uuid, thick, new TreeSet<>()));
     }
   }
 
   /// Begins maintenance, a decommission, a rebalance or a scrub, ends one, or adds or removes a
   /// datanode.
   void changeDatanodes() {
-    var datanodes = cluster.names(Peer.Role.DATANODE);
+    var datanodes = cluster.names(PeerIdentity.Role.DATANODE);
     var node = pick(datanodes);
     switch (random.nextInt(9)) {
       case 0, 1 -> send(new AdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
@@ -90,7 +90,7 @@ final class Operator {
   /// missed all changes still knows a member.
   void changeMasters() {
     var members = cluster.log.members();
-    int known = cluster.names(Peer.Role.MASTER).size();
+    int known = cluster.names(PeerIdentity.Role.MASTER).size();
     if (cluster.shape.masters() == 3 && mastersRemoved < 2 && random.nextBoolean()) {
       mastersRemoved++;
       send(new AdminRequest.RemoveMaster(pick(members).node()));
@@ -110,12 +110,12 @@ final class Operator {
   }
 
   private void snapshot(List<VolumeInfo> volumes) {
-    var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
+    var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
     for (var volume : volumes) {
       var uuid = "snap" + ++names;
-      snapshots.add(new VolumeChange.SnapshotOf(volume.uuid(), uuid, uuid, new TreeSet<>()));
+      snapshots.add(new ClusterVolumeChange.SnapshotSpec(volume.uuid(), uuid, uuid, new TreeSet<>()));
     }
-    submit(new VolumeChange.Snapshot(snapshots));
+    submit(new ClusterVolumeChange.Snapshot(snapshots));
   }
 
   private void rollBack(List<VolumeInfo> all) {
@@ -124,21 +124,21 @@ final class Operator {
       var snapshot = pick(snapshots);
       var volume = requireNonNull(snapshot.origin());
       disconnect(volume);
-      submit(new VolumeChange.Rollback(volume, snapshot.uuid()));
+      submit(new ClusterVolumeChange.Rollback(volume, snapshot.uuid()));
     }
   }
 
   private void delete(VolumeInfo volume, int volumes) {
     if (volume.snapshot() || volumes > 1) {
       disconnect(volume.uuid());
-      submit(new VolumeChange.Delete(volume.uuid()));
+      submit(new ClusterVolumeChange.Delete(volume.uuid()));
     }
   }
 
   private void grow(VolumeInfo volume) {
     long extentBytes = cluster.shape.geometry().extentBytes();
     if (volume.sizeBytes() < 3 * extentBytes) {
-      submit(new VolumeChange.Grow(volume.uuid(), volume.sizeBytes() + extentBytes));
+      submit(new ClusterVolumeChange.Grow(volume.uuid(), volume.sizeBytes() + extentBytes));
     }
   }
 
@@ -154,7 +154,7 @@ final class Operator {
     cluster.start(name);
   }
 
-  private void submit(VolumeChange change) {
+  private void submit(ClusterVolumeChange change) {
     send(new AdminRequest.Submit("operator-" + ++names, change));
   }
 

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 record PlantedFault(String name, String rule, List<Edit> edits) {
   /// A change to one class.
   ///
-  /// @param type its module and name, as in `gateway/HeldLease`
+  /// @param type its module and name, as in `gateway/GatewayLease`
   /// @param original must occur once; white space does not count
   record Edit(String type, String original, String replacement) {
     String className() {

@@ -3,12 +3,12 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.testing.SimulatedLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,11 +43,11 @@ final class ReadHistory {
     var shape = SimulatedCluster.Shape.SMALL.withNodes(random.nextBoolean() ? 3 : 5, 0, 0);
     cluster = new SimulatedCluster(random, shape);
     client = new SimulatedLoop(cluster.clock, random);
-    masters = cluster.names(Peer.Role.MASTER);
+    masters = cluster.names(PeerIdentity.Role.MASTER);
     if (random.nextBoolean()) {
       cluster.intercept((from, _, request, service) -> {
         var reply = service.handle(from, request);
-        return from.role() == Peer.Role.MASTER ? late(reply) : reply;
+        return from.role() == PeerIdentity.Role.MASTER ? late(reply) : reply;
       });
     }
   }
@@ -82,10 +82,10 @@ final class ReadHistory {
   }
 
   private void write() {
-    var empty = new FileChange.Content(0, 0, null, "etag");
-    var put = new FileChange.Put(PATH, empty, new TreeMap<>(), Precondition.NONE);
+    var empty = new FileChange.UploadContent(0, 0, null, "etag");
+    var put = new FileChange.Put(PATH, empty, new TreeMap<>(), FilePrecondition.NONE);
     for (var master : masters) {
-      send(master, new FileRequest.Change(++changes, put), changed -> saw(changed.id()));
+      send(master, new FileRequest.ApplyChange(++changes, put), changed -> saw(changed.id()));
     }
   }
 
@@ -138,14 +138,14 @@ final class ReadHistory {
 
   /// So that a follower's word can be overtaken by an election, and still be in time.
   private <R> CompletableFuture<R> late(CompletableFuture<R> reply) {
-    var due = new CompletableFuture<Done>();
-    client.schedule(Duration.ofMillis(random.nextInt(50, 100)), () -> due.complete(Done.DONE));
+    var due = new CompletableFuture<Ack>();
+    client.schedule(Duration.ofMillis(random.nextInt(50, 100)), () -> due.complete(Ack.OK));
     return due.thenCompose(_ -> reply);
   }
 
   /// A refusal is always allowed.
-  private <R extends Record> void send(String master, Request<R> request, Consumer<R> check) {
-    var network = cluster.network.from("client", new Peer(Peer.Role.ADMIN, "client"), client);
-    client.when(network.call(master, request, Duration.ofSeconds(5)), check, _ -> {});
+  private <R extends Record> void send(String master, ClusterRequest<R> request, Consumer<R> check) {
+    var network = cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), client);
+    client.onComplete(network.call(master, request, Duration.ofSeconds(5)), check, _ -> {});
   }
 }

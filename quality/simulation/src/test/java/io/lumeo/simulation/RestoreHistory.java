@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.HistoryMarkers;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.HistoryMarkerStore;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// and go, a backup is taken, they are used further, and then the masters are restored from it. In
 /// half of the runs they are first rolled back to that time, and restored from their own state.
 final class RestoreHistory {
-  private static final Geometry TINY = new Geometry(4, 4);
+  private static final ExtentGeometry TINY = new ExtentGeometry(4, 4);
   private static final int EXTENT = (int) TINY.extentBytes();
 
   /// The expected content of a volume or snapshot, and its changes since the backup.
@@ -90,11 +90,11 @@ final class RestoreHistory {
     steps(random.nextInt(25));
     var survivor = write(pick(false));
     var written = cluster.state().writtenExtents();
-    long lastDecision = cluster.state().lastDecision();
+    long lastDecision = cluster.state().lastCommandIndex();
 
     restore(random.nextBoolean() ? backup : rollBackMasters(entries));
-    assertThat(cluster.state().lastDecision()).isGreaterThan(lastDecision);
-    assertThat(cluster.state().violations()).isEmpty();
+    assertThat(cluster.state().lastCommandIndex()).isGreaterThan(lastDecision);
+    assertThat(cluster.state().invariantViolations()).isEmpty();
     cluster.run(Duration.ofSeconds(15));
     assertThatThrownBy(() -> cluster.read(survivor, 0, 1)).hasMessageContaining("lost the lease");
     written.forEach(this::checkKept);
@@ -123,7 +123,7 @@ final class RestoreHistory {
   /// order. Returns the state that the operator then exports.
   private byte[] rollBackMasters(int entries) throws IOException {
     cluster.run(Duration.ofSeconds(2));
-    var datanodes = new ArrayList<>(cluster.names(Peer.Role.DATANODE));
+    var datanodes = new ArrayList<>(cluster.names(PeerIdentity.Role.DATANODE));
     Collections.shuffle(datanodes, random);
     if (random.nextBoolean()) {
       datanodes.stream().filter(cluster::isAlive).forEach(cluster::kill);
@@ -142,14 +142,14 @@ final class RestoreHistory {
     dead = null;
     cluster.runUntil(
         "the rollback is detected",
-        () -> new HistoryMarkers(cluster.state()).witness().isPresent());
+        () -> new HistoryMarkerStore(cluster.state()).witness().isPresent());
     cluster.run(Duration.ofSeconds(15));
     return cluster.export();
   }
 
   /// One datanode may be late, and the restoring leader may die.
   private void restore(byte[] backup) throws IOException {
-    var datanodes = cluster.names(Peer.Role.DATANODE);
+    var datanodes = cluster.names(PeerIdentity.Role.DATANODE);
     if (dead != null) {
       cluster.start(dead);
     }
@@ -172,8 +172,8 @@ final class RestoreHistory {
     cluster.log.setFaultRate(0);
   }
 
-  private void checkKept(Extent extent) {
-    assertThat(cluster.names(Peer.Role.DATANODE))
+  private void checkKept(ExtentMetadata extent) {
+    assertThat(cluster.names(PeerIdentity.Role.DATANODE))
         .as("the datanodes, of which one must keep %s", extent)
         .anyMatch(node -> cluster.stores(node).getFirst().holds(extent.pid()));
   }
@@ -204,7 +204,7 @@ final class RestoreHistory {
     if (origin != null && (!model(origin).inBackup || model(origin).deleted)) {
       return false;
     }
-    if (report.found().stream().noneMatch(found -> found.id().equals(id))) {
+    if (report.orphans().stream().noneMatch(found -> found.id().equals(id))) {
       var unwritten = origin == null ? new byte[0] : model(origin).bytes;
       assertThat(model(name).bytes)
           .as("%s, of which nothing was found", name)
@@ -229,7 +229,7 @@ final class RestoreHistory {
     var fresh = create();
     cluster.await(write(fresh).detach());
     checkContent(fresh);
-    for (var found : cluster.call(new AdminRequest.Restore(List.of())).found()) {
+    for (var found : cluster.call(new AdminRequest.Restore(List.of())).orphans()) {
       cluster.call(new AdminRequest.Discard(found.id()));
     }
     var inspector = new Inspector(cluster, new Excuses(cluster));
@@ -283,13 +283,13 @@ final class RestoreHistory {
   }
 
   private void delete(String name) throws ClusterException {
-    cluster.submit(new VolumeChange.Delete(name));
+    cluster.submit(new ClusterVolumeChange.Delete(name));
     model(name).deleted = true;
   }
 
   private void rollBack(String snapshot) throws ClusterException {
     var name = requireNonNull(model(snapshot).origin);
-    cluster.submit(new VolumeChange.Rollback(name, snapshot));
+    cluster.submit(new ClusterVolumeChange.Rollback(name, snapshot));
     model(name).bytes = model(snapshot).bytes.clone();
     model(name).rolledBack = true;
   }
@@ -298,7 +298,7 @@ final class RestoreHistory {
     var name = pick(false);
     var model = model(name);
     model.bytes = Arrays.copyOf(model.bytes, model.bytes.length + EXTENT);
-    cluster.submit(new VolumeChange.Grow(name, model.bytes.length));
+    cluster.submit(new ClusterVolumeChange.Grow(name, model.bytes.length));
   }
 
   /// Never the last one with a current replica: the steps wait for their answers.

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.testing.SeededTest;
@@ -41,13 +41,13 @@ class RestoreTest {
     it.cluster.run(Scenario.seconds(30));
 
     Scenario.assertRefused(it::status, Code.BUSY, "being restored");
-    assertThat(it.cluster.call(REPORT).waitsFor())
+    assertThat(it.cluster.call(REPORT).waitReasons())
         .satisfiesExactly(
             first -> assertThat(first).startsWith("datanode datanode-1 has not reported"),
             second -> assertThat(second).startsWith("disk disk-1 of datanode datanode-2"));
     finishWithout(it, "datanode-1", "datanode-2");
     it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
-    assertThat(it.cluster.call(REPORT).heard()).doesNotContain("datanode-1");
+    assertThat(it.cluster.call(REPORT).reportedDatanodes()).doesNotContain("datanode-1");
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -64,8 +64,8 @@ class RestoreTest {
     it.cluster.run(Scenario.seconds(30));
 
     var report = it.cluster.call(REPORT);
-    assertThat(report.volumes()).containsExactly(new RestoreReport.Changed(Scenario.VOLUME, 0, 1));
-    assertThat(report.latecomers()).containsExactly(late);
+    assertThat(report.volumes()).containsExactly(new RestoreReport.ChangedVolume(Scenario.VOLUME, 0, 1));
+    assertThat(report.staleDatanodes()).containsExactly(late);
     assertThat(it.status().problems())
         .map(Problem::message)
         .anyMatch(line -> line.contains("has missed the restore"));
@@ -95,7 +95,7 @@ class RestoreTest {
 
     assertThat(it.store(late).usedBytes()).isZero();
     it.cluster.runUntil("the latecomer is up", () -> it.isUp(late));
-    assertThat(it.cluster.call(REPORT).latecomers()).isEmpty();
+    assertThat(it.cluster.call(REPORT).staleDatanodes()).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -106,7 +106,7 @@ class RestoreTest {
     it.detach();
     it.cluster.snapshot(Scenario.VOLUME, "twos");
     var backup = it.cluster.backUp("b", false);
-    it.cluster.submit(new VolumeChange.Rollback(Scenario.VOLUME, "ones"));
+    it.cluster.submit(new ClusterVolumeChange.Rollback(Scenario.VOLUME, "ones"));
     it.cluster.await(
         it.cluster
             .attach("gateway-1", Scenario.VOLUME)
@@ -116,8 +116,8 @@ class RestoreTest {
     finishWithout(it);
 
     it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
-    var found = it.cluster.call(REPORT).found().getFirst();
-    assertThat(found.kind()).isEqualTo(RestoreReport.Kind.ROLLED_BACK);
+    var found = it.cluster.call(REPORT).orphans().getFirst();
+    assertThat(found.kind()).isEqualTo(RestoreReport.OrphanCause.ROLLED_BACK);
     assertThat(found.volume()).isEqualTo(Scenario.VOLUME);
     it.cluster.call(new AdminRequest.Adopt(found.id(), "later", "later", "ones"));
     var later = it.cluster.attach("gateway-2", "later");
@@ -148,7 +148,7 @@ class RestoreTest {
   @SeededTest(seeds = 6, nightly = 200)
   void filesThatWereCodedSinceAreReadFromTheirFragments(Random random) throws IOException {
     var it = new CodedFiles(random, 6, 3, 2);
-    long id = it.upload(Span.maxBytes(CodedFiles.GEOMETRY));
+    long id = it.upload(FileSpan.maxBytes(CodedFiles.GEOMETRY));
     if (random.nextBoolean()) {
       it.seal();
       it.cluster.run(Duration.ofMillis(random.nextInt(1500)));
@@ -170,7 +170,7 @@ class RestoreTest {
 
   @SeededTest(seeds = 1, nightly = 20)
   void aFileWhoseBytesAreGoneIsNamed(Random random) throws IOException {
-    var it = new CodedFiles(random, 3, new Redundancy.Coding(2, 1, Duration.ofDays(1), 0));
+    var it = new CodedFiles(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long id = it.uploadSealed();
     var backup = it.cluster.backUp("b", false);
     it.change(new FileChange.Purge(id));
@@ -188,7 +188,7 @@ class RestoreTest {
 
   @SeededTest(seeds = 2, nightly = 20)
   void aSegmentThatGotFilesSinceIsToldOfAndNotWrittenAgain(Random random) throws IOException {
-    var it = new CodedFiles(random, 3, new Redundancy.Coding(2, 1, Duration.ofDays(1), 0));
+    var it = new CodedFiles(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long kept = it.upload(8);
     long segment = it.segment(kept).id();
     if (random.nextBoolean()) {
@@ -201,10 +201,10 @@ class RestoreTest {
 
     it.cluster.restore(backup);
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
-    it.cluster.runUntil("it is sealed", () -> it.cluster.state().files().unsealed().isEmpty());
+    it.cluster.runUntil("it is sealed", () -> it.cluster.state().files().unsealedSegments().isEmpty());
 
     assertThat(it.cluster.call(REPORT).volumes())
-        .containsExactly(new RestoreReport.Changed(Segment.volume(segment), 1, 0));
+        .containsExactly(new RestoreReport.ChangedVolume(FileSegment.volume(segment), 1, 0));
     assertThat(it.segment(it.upload(8)).id()).isNotEqualTo(segment);
     it.assertReadable();
   }
@@ -214,9 +214,9 @@ class RestoreTest {
       throws IOException {
     var it = new CodedFiles(random, 3, 2, 1);
     long kept = it.upload(8);
-    var volume = Segment.volume(it.segment(kept).id());
+    var volume = FileSegment.volume(it.segment(kept).id());
     var backup = it.cluster.backUp("b", false);
-    it.upload(Span.maxBytes(CodedFiles.GEOMETRY) - 1);
+    it.upload(FileSpan.maxBytes(CodedFiles.GEOMETRY) - 1);
     if (random.nextBoolean()) {
       it.seal();
       it.awaitSettled();

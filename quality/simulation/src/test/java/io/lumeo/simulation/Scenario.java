@@ -7,15 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.gateway.AttachedVolume;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SimulatedLoop;
@@ -45,7 +45,7 @@ final class Scenario {
   }
 
   /// Fills the volume with ones through `gateway-1`, which keeps it attached.
-  Scenario(Random random, Shape shape, int extents, VolumeChange.Options options)
+  Scenario(Random random, Shape shape, int extents, ClusterVolumeChange.Options options)
       throws ClusterException {
     this.cluster = new SimulatedCluster(random, shape);
     this.extentBytes = (int) shape.geometry().extentBytes();
@@ -76,7 +76,7 @@ final class Scenario {
   }
 
   /// A durable write to the first block of a slot.
-  CompletableFuture<Done> startWrite(int slot, int value) {
+  CompletableFuture<Ack> startWrite(int slot, int value) {
     return volume.write(
         (long) slot * extentBytes, MemorySegment.ofArray(filled(blockBytes, value)), true);
   }
@@ -86,11 +86,11 @@ final class Scenario {
     assertThat(cluster.read(attached, 0, size)).isEqualTo(filled(size, value));
   }
 
-  Extent extent(int slot) {
+  ExtentMetadata extent(int slot) {
     return cluster.extent(VOLUME, slot);
   }
 
-  List<Extent> allExtents() {
+  List<ExtentMetadata> allExtents() {
     return IntStream.range(0, extents).mapToObj(this::extent).toList();
   }
 
@@ -105,18 +105,18 @@ final class Scenario {
 
   List<String> followers() {
     var leader = cluster.leader();
-    return cluster.names(Peer.Role.MASTER).stream().filter(name -> !name.equals(leader)).toList();
+    return cluster.names(PeerIdentity.Role.MASTER).stream().filter(name -> !name.equals(leader)).toList();
   }
 
   boolean isUp(String datanode) {
-    return cluster.state().node(datanode).filter(Node::up).isPresent();
+    return cluster.state().node(datanode).filter(DatanodeMetadata::up).isPresent();
   }
 
   ClusterStatus status() throws ClusterException {
-    return cluster.call(new AdminRequest.Status(false));
+    return cluster.call(new AdminRequest.GetStatus(false));
   }
 
-  ClusterStatus.Datanode status(String datanode) throws ClusterException {
+  ClusterStatus.DatanodeInfo status(String datanode) throws ClusterException {
     return status().datanodes().stream()
         .filter(it -> it.status().node().equals(datanode))
         .findAny()
@@ -124,9 +124,9 @@ final class Scenario {
   }
 
   /// Asks one master, whether it leads or not.
-  <R extends Record> R ask(String master, Request<R> request) throws ClusterException {
+  <R extends Record> R ask(String master, ClusterRequest<R> request) throws ClusterException {
     var loop = new SimulatedLoop(cluster.clock, new Random(0));
-    var network = cluster.network.from("operator", new Peer(Peer.Role.ADMIN, "operator"), loop);
+    var network = cluster.network.from("operator", new PeerIdentity(PeerIdentity.Role.ADMIN, "operator"), loop);
     return cluster.await(network.call(master, request, seconds(10)));
   }
 
@@ -137,7 +137,7 @@ final class Scenario {
   /// Until every extent has the replicas that it should, and no others.
   Duration awaitWhole() {
     var took = cluster.runUntil("all is whole", () -> cluster.state().extentsToRepair(1).isEmpty());
-    assertThat(cluster.state().violations()).isEmpty();
+    assertThat(cluster.state().invariantViolations()).isEmpty();
     return took;
   }
 

@@ -12,21 +12,21 @@ import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.master.MetadataBackup;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ReplicatedLog.Member;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLog;
 import io.lumeo.testing.SimulatedLoop;
@@ -75,7 +75,7 @@ final class SimulatedCluster {
   /// @param tierBytes the size of an extra performance-tier disk per datanode; 0 for none
   /// @param zones assigned to the datanodes round-robin
   record Shape(
-      Geometry geometry,
+      ExtentGeometry geometry,
       int masters,
       int datanodes,
       int gateways,
@@ -85,10 +85,10 @@ final class SimulatedCluster {
       int zones) {
     /// 3 masters, 4 datanodes with one disk of 64 extents, 2 gateways; extents of 8 blocks of 16
     /// bytes.
-    static final Shape SMALL = new Shape(new Geometry(16, 8), 3, 4, 2, 1, 64 * 128);
+    static final Shape SMALL = new Shape(new ExtentGeometry(16, 8), 3, 4, 2, 1, 64 * 128);
 
     /// In one zone, without tiers.
-    Shape(Geometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
+    Shape(ExtentGeometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
       this(geometry, masters, datanodes, gateways, disks, diskBytes, 0, 1);
     }
 
@@ -116,7 +116,7 @@ final class SimulatedCluster {
   /// Stands between the network and every process: sees, delays, fails or changes requests.
   interface Interceptor {
     CompletableFuture<? extends Record> handle(
-        Peer from, String to, Request<?> request, Service service);
+        PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service);
   }
 
   /// Hears of each command once, when the first master has applied it.
@@ -125,7 +125,7 @@ final class SimulatedCluster {
   }
 
   final Shape shape;
-  final Timings timings;
+  final ClusterTimeouts timings;
 
   /// The oldest master version, as reported to the masters.
   Supplier<ProtocolVersion> oldestMaster = () -> NextVersion.NUMBER;
@@ -136,7 +136,7 @@ final class SimulatedCluster {
 
   private final Random random;
   private final SortedMap<String, SimulatedLoop> loops = new TreeMap<>();
-  private final Map<String, Service> services = new HashMap<>();
+  private final Map<String, RpcHandler> services = new HashMap<>();
   private final Map<String, MasterStateMachine> machines = new HashMap<>();
   private final Map<String, List<Datanode.Disk>> disks = new HashMap<>();
   private final Map<String, MemoryMarkerStore> markers = new HashMap<>();
@@ -150,10 +150,10 @@ final class SimulatedCluster {
 
   /// Starts all processes, and waits until the masters know the datanodes.
   SimulatedCluster(Random random, Shape shape) {
-    this(random, shape, Timings.STANDARD);
+    this(random, shape, ClusterTimeouts.STANDARD);
   }
 
-  SimulatedCluster(Random random, Shape shape, Timings timings) {
+  SimulatedCluster(Random random, Shape shape, ClusterTimeouts timings) {
     this.timings = timings;
     this.random = random;
     this.shape = shape;
@@ -166,25 +166,25 @@ final class SimulatedCluster {
     var loop = new SimulatedLoop(clock, random);
     this.admin =
         new MasterClient(
-            loop, network.from(ADMIN, new Peer(Peer.Role.ADMIN, ADMIN), loop), masters);
+            loop, network.from(ADMIN, new PeerIdentity(PeerIdentity.Role.ADMIN, ADMIN), loop), masters);
     masters.forEach(this::start);
     numbered("datanode", shape.datanodes()).forEach(this::start);
     numbered("gateway", shape.gateways()).forEach(this::start);
     runUntil(
         "the datanodes are registered",
-        () -> state().nodes().stream().filter(Node::up).count() == shape.datanodes());
+        () -> state().nodes().stream().filter(DatanodeMetadata::up).count() == shape.datanodes());
   }
 
-  static Member member(String name) {
-    return new Member(name, name, name);
+  static RaftMember member(String name) {
+    return new RaftMember(name, name, name);
   }
 
-  static VolumeChange.Options thin(int replicas) {
-    return new VolumeChange.Options(replicas, 1, false, null, false);
+  static ClusterVolumeChange.Options thin(int replicas) {
+    return new ClusterVolumeChange.Options(replicas, 1, false, null, false);
   }
 
-  static VolumeChange.Options thick(int replicas) {
-    return new VolumeChange.Options(replicas, 1, true, null, false);
+  static ClusterVolumeChange.Options thick(int replicas) {
+    return new ClusterVolumeChange.Options(replicas, 1, true, null, false);
   }
 
   // Processes
@@ -198,8 +198,8 @@ final class SimulatedCluster {
   void start(String name, String address) {
     var loop = new SimulatedLoop(clock, random);
     var role = role(name);
-    var peers = network.from(name, new Peer(role, name), loop);
-    Service service =
+    var peers = network.from(name, new PeerIdentity(role, name), loop);
+    RpcHandler service =
         switch (role) {
           case MASTER -> startMaster(name, loop, peers);
           case DATANODE -> startDatanode(name, address, loop, peers);
@@ -256,7 +256,7 @@ final class SimulatedCluster {
     return List.copyOf(loops.keySet());
   }
 
-  List<String> names(Peer.Role role) {
+  List<String> names(PeerIdentity.Role role) {
     return loops.keySet().stream().filter(name -> role(name) == role).toList();
   }
 
@@ -335,21 +335,21 @@ final class SimulatedCluster {
 
   /// Destroys all masters, and starts them again from a backup.
   void restore(byte[] image) throws IOException {
-    names(Peer.Role.MASTER).forEach(this::kill);
+    names(PeerIdentity.Role.MASTER).forEach(this::kill);
     log.wipe();
     newest = new ClusterState(shape.geometry());
     newestDecision = 0;
     backup = new MetadataBackup(shape.geometry(), image, List.of());
-    names(Peer.Role.MASTER).forEach(this::start);
+    names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 
   /// Puts the directories of all masters back to when the log had so many entries, and starts them.
   void rollBackMasters(int entries) {
-    names(Peer.Role.MASTER).forEach(this::kill);
+    names(PeerIdentity.Role.MASTER).forEach(this::kill);
     log.truncate(entries);
     newest = new ClusterState(shape.geometry());
     newestDecision = 0;
-    names(Peer.Role.MASTER).forEach(this::start);
+    names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 
   /// The masters' state, as `lumeo cluster export-master` gets it.
@@ -401,36 +401,36 @@ final class SimulatedCluster {
   // Administration
 
   /// Sends a request to the leading master.
-  <R extends Record> CompletableFuture<R> send(Request<R> request) {
-    admin.update(masterAddresses());
+  <R extends Record> CompletableFuture<R> send(ClusterRequest<R> request) {
+    admin.updateAddresses(masterAddresses());
     return admin.call(request, Duration.ofSeconds(15), Duration.ofSeconds(30));
   }
 
-  <R extends Record> R call(Request<R> request) throws ClusterException {
+  <R extends Record> R call(ClusterRequest<R> request) throws ClusterException {
     return await(send(request));
   }
 
-  void submit(VolumeChange change) throws ClusterException {
+  void submit(ClusterVolumeChange change) throws ClusterException {
     call(new AdminRequest.Submit("change-" + ++submitted, change));
   }
 
   /// Creates a volume whose uuid is its name.
-  void create(String name, int extents, VolumeChange.Options options) throws ClusterException {
+  void create(String name, int extents, ClusterVolumeChange.Options options) throws ClusterException {
     long sizeBytes = extents * shape.geometry().extentBytes();
-    submit(new VolumeChange.Create(name, name, sizeBytes, options, new TreeSet<>()));
+    submit(new ClusterVolumeChange.Create(name, name, sizeBytes, options, new TreeSet<>()));
   }
 
   void snapshot(String volume, String name) throws ClusterException {
-    var snapshot = new VolumeChange.SnapshotOf(volume, name, name, new TreeSet<>());
-    submit(new VolumeChange.Snapshot(List.of(snapshot)));
+    var snapshot = new ClusterVolumeChange.SnapshotSpec(volume, name, name, new TreeSet<>());
+    submit(new ClusterVolumeChange.Snapshot(List.of(snapshot)));
   }
 
   void clone(String source, String name) throws ClusterException {
-    submit(new VolumeChange.Clone(source, name, name, null, new TreeSet<>()));
+    submit(new ClusterVolumeChange.Clone(source, name, name, null, new TreeSet<>()));
   }
 
   /// The extent in a slot of a volume.
-  Extent extent(String volume, int slot) {
+  ExtentMetadata extent(String volume, int slot) {
     var uuid = state().volume(volume).orElseThrow().uuid();
     return state().extent(state().slot(uuid, slot).orElseThrow().pid()).orElseThrow();
   }
@@ -457,16 +457,16 @@ final class SimulatedCluster {
     return bytes;
   }
 
-  static Peer.Role role(String name) {
+  static PeerIdentity.Role role(String name) {
     return switch (name.charAt(0)) {
-      case 'm' -> Peer.Role.MASTER;
-      case 'd' -> Peer.Role.DATANODE;
-      case 'g' -> Peer.Role.GATEWAY;
-      default -> Peer.Role.ADMIN;
+      case 'm' -> PeerIdentity.Role.MASTER;
+      case 'd' -> PeerIdentity.Role.DATANODE;
+      case 'g' -> PeerIdentity.Role.GATEWAY;
+      default -> PeerIdentity.Role.ADMIN;
     };
   }
 
-  private Master startMaster(String name, SimulatedLoop loop, Network peers) {
+  private Master startMaster(String name, SimulatedLoop loop, RpcTransport peers) {
     var machine = new MasterStateMachine(shape.geometry());
     machines.put(name, machine);
     var replicated = log.start(member(name), loop, new Observed(machine));
@@ -486,7 +486,7 @@ final class SimulatedCluster {
     return master;
   }
 
-  private Datanode startDatanode(String name, String address, SimulatedLoop loop, Network peers) {
+  private Datanode startDatanode(String name, String address, SimulatedLoop loop, RpcTransport peers) {
     var own =
         disks.computeIfAbsent(
             name,
@@ -508,7 +508,7 @@ final class SimulatedCluster {
     return datanode;
   }
 
-  private Gateway startGateway(String name, SimulatedLoop loop, Network peers) {
+  private Gateway startGateway(String name, SimulatedLoop loop, RpcTransport peers) {
     var uri = "nbd://" + name + "/{name}";
     var settings =
         new Gateway.Settings(
@@ -532,7 +532,7 @@ final class SimulatedCluster {
   }
 
   private List<String> masterAddresses() {
-    return log.members().stream().map(Member::address).toList();
+    return log.members().stream().map(RaftMember::address).toList();
   }
 
   private static String host(String name) {
@@ -560,9 +560,9 @@ final class SimulatedCluster {
     @Override
     public Object apply(byte[] command) {
       var outcome = machine.apply(command);
-      if (machine.state().lastDecision() > newestDecision) {
+      if (machine.state().lastCommandIndex() > newestDecision) {
         newest = machine.state();
-        newestDecision = newest.lastDecision();
+        newestDecision = newest.lastCommandIndex();
         observer.applied(command, outcome, newest);
       }
       return outcome;

@@ -4,9 +4,9 @@ import static io.lumeo.simulation.Scenario.seconds;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SpaceExample;
 import java.io.IOException;
@@ -35,15 +35,15 @@ class SpaceOfARunningClusterTest {
     private final SimulatedCluster cluster =
         new SimulatedCluster(
             new Random(1),
-            new Shape(Geometry.STANDARD, 3, 2, 1, 1, 100L << 30),
+            new Shape(ExtentGeometry.STANDARD, 3, 2, 1, 1, 100L << 30),
             SpaceExample.TIMINGS);
-    private final Map<String, DatanodeRequest.Provision> withheld = new TreeMap<>();
+    private final Map<String, DatanodeRequest.SetProvisioning> withheld = new TreeMap<>();
 
     Simulated() {
       cluster.intercept((from, to, request, service) -> {
-        if (request instanceof DatanodeRequest.Provision provision) {
+        if (request instanceof DatanodeRequest.SetProvisioning provision) {
           withheld.put(to, provision);
-          return new CompletableFuture<Done>();
+          return new CompletableFuture<Ack>();
         }
         return service.handle(from, request);
       });
@@ -58,19 +58,19 @@ class SpaceOfARunningClusterTest {
     public void write(String name, List<Long> offsets, int value) throws IOException {
       var volume = cluster.attach("gateway-1", name);
       for (long offset : offsets) {
-        cluster.write(volume, offset, Geometry.STANDARD.blockBytes(), value);
+        cluster.write(volume, offset, ExtentGeometry.STANDARD.blockBytes(), value);
       }
       cluster.await(volume.flush());
     }
 
     @Override
-    public Map<String, DatanodeRequest.Provision> withheld() {
+    public Map<String, DatanodeRequest.SetProvisioning> withheld() {
       return withheld;
     }
 
     @Override
-    public void deliver(String datanode, DatanodeRequest.Provision command) throws IOException {
-      cluster.await(cluster.datanode(datanode).handle(new Peer(Peer.Role.MASTER, "late"), command));
+    public void deliver(String datanode, DatanodeRequest.SetProvisioning command) throws IOException {
+      cluster.await(cluster.datanode(datanode).handle(new PeerIdentity(PeerIdentity.Role.MASTER, "late"), command));
     }
 
     @Override

@@ -3,13 +3,13 @@ package io.lumeo.simulation;
 import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer.Role;
+import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.testing.SimulatedLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -116,7 +116,7 @@ final class Upgrade {
   }
 
   /// The service of a node, as the versions of both ends let it be reached.
-  Service of(String node, Service service) {
+  RpcHandler of(String node, RpcHandler service) {
     return (from, request) -> {
       if (!isOld(node) && !isOld(from.id())) {
         return service.handle(from, request);
@@ -130,7 +130,7 @@ final class Upgrade {
   }
 
   /// Hears of each command as it is committed.
-  void check(Command command) {
+  void check(MetadataCommand command) {
     if (oldestMaster().equals(CURRENT)) {
       assertThat(NextVersion.requiredBy(command))
           .as("an old master cannot read %s", command)

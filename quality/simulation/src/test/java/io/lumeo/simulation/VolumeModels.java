@@ -1,9 +1,9 @@
 package io.lumeo.simulation;
 
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.Outcome;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -24,42 +24,42 @@ final class VolumeModels {
     return models.computeIfAbsent(uuid, VolumeModel::new);
   }
 
-  void follow(Command command, Outcome outcome, ClusterState after) {
-    if (command instanceof Command.Batch batch && outcome instanceof Outcome.Batch each) {
+  void follow(MetadataCommand command, MetadataCommandResult outcome, ClusterState after) {
+    if (command instanceof MetadataCommand.Batch batch && outcome instanceof MetadataCommandResult.Batch each) {
       for (int i = 0; i < batch.commands().size(); i++) {
         follow(batch.commands().get(i), each.outcomes().get(i), after);
       }
-    } else if (outcome instanceof Outcome.Applied applied) {
+    } else if (outcome instanceof MetadataCommandResult.Applied applied) {
       switch (command) {
-        case Command.GrantLease grant -> grant(grant, applied.decision());
-        case Command.EndLease end -> served.remove(end.volume());
-        case Command.AbandonOpen abandon ->
+        case MetadataCommand.GrantLease grant -> grant(grant, applied.commandIndex());
+        case MetadataCommand.EndLease end -> served.remove(end.volume());
+        case MetadataCommand.AbortOpen abandon ->
             after
                 .extent(abandon.pid())
                 .filter(extent -> extent.phase().needsRecovery())
                 .ifPresent(extent -> served.remove(extent.writer()));
-        case Command.ChangeVolumes change when changes.add(change.id()) -> apply(change.change());
+        case MetadataCommand.ChangeVolumes change when changes.add(change.id()) -> apply(change.change());
         default -> {} // the others move replicas, not content
       }
     }
   }
 
-  private void grant(Command.GrantLease grant, long epoch) {
+  private void grant(MetadataCommand.GrantLease grant, long epoch) {
     // An attachment that resumes its lease is the same writer, and has lost nothing.
-    if (grant.resumes() == 0 || !of(grant.volume()).holds(grant.resumes())) {
+    if (grant.resumeEpoch() == 0 || !of(grant.volume()).holds(grant.resumeEpoch())) {
       of(grant.volume()).grant(epoch);
       served.add(grant.volume());
     }
   }
 
-  private void apply(VolumeChange change) {
+  private void apply(ClusterVolumeChange change) {
     switch (change) {
-      case VolumeChange.Create create -> of(create.uuid()).grow(create.sizeBytes());
-      case VolumeChange.Grow grow -> of(grow.volume()).grow(grow.sizeBytes());
-      case VolumeChange.Snapshot group ->
+      case ClusterVolumeChange.Create create -> of(create.uuid()).grow(create.sizeBytes());
+      case ClusterVolumeChange.Grow grow -> of(grow.volume()).grow(grow.sizeBytes());
+      case ClusterVolumeChange.Snapshot group ->
           group.snapshots().forEach(snapshot -> copy(snapshot.volume(), snapshot.uuid()));
-      case VolumeChange.Clone clone -> copy(clone.source(), clone.uuid());
-      case VolumeChange.Rollback rollback -> copy(rollback.snapshot(), rollback.volume());
+      case ClusterVolumeChange.Clone clone -> copy(clone.source(), clone.uuid());
+      case ClusterVolumeChange.Rollback rollback -> copy(rollback.snapshot(), rollback.volume());
       default -> {} // the others change no content
     }
   }

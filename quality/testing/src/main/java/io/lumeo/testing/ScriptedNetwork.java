@@ -2,8 +2,8 @@ package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// A network on which the test answers each request, in any order. Requests never time out. Not
 /// thread-safe.
-public final class ScriptedNetwork implements Network {
+public final class ScriptedNetwork implements RpcTransport {
   /// A request that was sent, and its pending reply.
-  public record Call(String address, Request<?> request, CompletableFuture<Record> reply) {
+  public record Call(String address, ClusterRequest<?> request, CompletableFuture<Record> reply) {
     public void answer(Record value) {
       reply.complete(value);
     }
@@ -30,7 +30,7 @@ public final class ScriptedNetwork implements Network {
   @Override
   @SuppressWarnings("unchecked") // the test answers with the request's type of reply
   public <R extends Record> CompletableFuture<R> call(
-      String address, Request<R> request, Duration timeout) {
+      String address, ClusterRequest<R> request, Duration timeout) {
     var reply = new CompletableFuture<Record>();
     calls.add(new Call(address, request, reply));
     return (CompletableFuture<R>) reply;

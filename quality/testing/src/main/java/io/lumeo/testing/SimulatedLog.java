@@ -2,9 +2,9 @@ package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.ReplicatedLog.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -43,7 +43,7 @@ public final class SimulatedLog {
   private final SimulatedNetwork network;
   private final List<byte[]> committed = new ArrayList<>();
   private final Map<String, Participant> participants = new TreeMap<>();
-  private List<Member> members;
+  private List<RaftMember> members;
   private @Nullable Participant leader;
   private long term;
   private long electionNanos;
@@ -52,7 +52,7 @@ public final class SimulatedLog {
 
   /// A group of these members, none of which runs yet.
   public SimulatedLog(
-      SimulatedClock clock, Random random, SimulatedNetwork network, List<Member> members) {
+      SimulatedClock clock, Random random, SimulatedNetwork network, List<RaftMember> members) {
     this.clock = clock;
     this.random = random;
     this.network = network;
@@ -64,7 +64,7 @@ public final class SimulatedLog {
   /// [ReplicatedLog#reconfigure].
   ///
   /// @param machine empty
-  public ReplicatedLog start(Member member, SimulatedLoop loop, StateMachine machine) {
+  public ReplicatedLog start(RaftMember member, SimulatedLoop loop, StateMachine machine) {
     var started = new Participant(member, loop, machine);
     var before = participants.put(member.node(), started);
     if (before != null) {
@@ -84,7 +84,7 @@ public final class SimulatedLog {
         : null;
   }
 
-  public List<Member> members() {
+  public List<RaftMember> members() {
     return members;
   }
 
@@ -178,7 +178,7 @@ public final class SimulatedLog {
         && hasMajority(participant, members);
   }
 
-  private boolean hasMajority(Participant participant, List<Member> group) {
+  private boolean hasMajority(Participant participant, List<RaftMember> group) {
     int reached = 0;
     for (var member : group) {
       reached += participant.reaches(participants.get(member.node())) ? 1 : 0;
@@ -192,13 +192,13 @@ public final class SimulatedLog {
 
   /// One run of one master.
   private final class Participant implements ReplicatedLog {
-    final Member member;
+    final RaftMember member;
     final SimulatedLoop loop;
     final StateMachine machine;
     final List<Proposal> waiting = new ArrayList<>();
     final List<Proposal> abandoned = new ArrayList<>();
     final Map<Integer, CompletableFuture<Object>> results = new HashMap<>();
-    List<Member> known = members;
+    List<RaftMember> known = members;
     @Nullable Snapshot saved;
     @Nullable String knownLeader;
     long knownTerm;
@@ -206,7 +206,7 @@ public final class SimulatedLog {
     long resigned = -1;
     int applied;
 
-    Participant(Member member, SimulatedLoop loop, StateMachine machine) {
+    Participant(RaftMember member, SimulatedLoop loop, StateMachine machine) {
       this.member = member;
       this.loop = loop;
       this.machine = machine;
@@ -221,33 +221,33 @@ public final class SimulatedLog {
     }
 
     @Override
-    public CompletableFuture<Done> confirmLeadership() {
+    public CompletableFuture<Ack> confirmLeadership() {
       confirmations++;
-      return submit(null).thenApply(_ -> Done.DONE);
+      return submit(null).thenApply(_ -> Ack.OK);
     }
 
     @Override
-    public long leadingTerm() {
+    public long leaderTerm() {
       return leading;
     }
 
     @Override
-    public Status status() {
+    public RaftStatus status() {
       var silent =
           known.stream()
-              .map(Member::node)
+              .map(RaftMember::node)
               .filter(node -> leading != 0 && !reaches(participants.get(node)))
               .toList();
-      return new Status(member.node(), knownLeader, knownTerm, applied, known, silent);
+      return new RaftStatus(member.node(), knownLeader, knownTerm, applied, known, silent);
     }
 
     @Override
-    public List<Member> voters() {
+    public List<RaftMember> voters() {
       return known;
     }
 
     @Override
-    public CompletableFuture<Done> reconfigure(List<Member> wanted) {
+    public CompletableFuture<Ack> reconfigure(List<RaftMember> wanted) {
       return confirmLeadership()
           .thenCompose(_ -> {
             if (!canCommit(this)) {
@@ -260,7 +260,7 @@ public final class SimulatedLog {
             }
             members = List.copyOf(wanted);
             known = members;
-            return CompletableFuture.completedFuture(Done.DONE);
+            return CompletableFuture.completedFuture(Ack.OK);
           });
     }
 
@@ -315,7 +315,7 @@ public final class SimulatedLog {
             Duration.ofNanos(random.nextInt(500_000)),
             () -> {
               applyUpTo(index);
-              proposal.result().complete(Done.DONE);
+              proposal.result().complete(Ack.OK);
             });
       }
       waiting.clear();
@@ -412,7 +412,7 @@ public final class SimulatedLog {
 
     ClusterException notLeader() {
       var hint =
-          known.stream().filter(m -> m.node().equals(knownLeader)).map(Member::address).findAny();
+          known.stream().filter(m -> m.node().equals(knownLeader)).map(RaftMember::address).findAny();
       return new ClusterException(
           Code.NOT_LEADER, "master " + member.node() + " is not the leader", hint.orElse(null));
     }

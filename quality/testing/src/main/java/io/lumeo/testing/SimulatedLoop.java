@@ -97,7 +97,7 @@ public final class SimulatedLoop implements EventLoop {
 
   /// The task runs as one step after a random time, and its result comes after another.
   @Override
-  public <T> CompletableFuture<T> blocking(Callable<T> task) {
+  public <T> CompletableFuture<T> runBlocking(Callable<T> task) {
     var result = new CompletableFuture<T>();
     schedule(
         diskTime(),

@@ -1,10 +1,10 @@
 package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 /// A network between [SimulatedLoop]s that can cut links in one direction, and lose, delay, repeat
 /// and reorder messages. Not thread-safe.
 public final class SimulatedNetwork {
-  private record Listener(SimulatedLoop loop, Service service) {}
+  private record Listener(SimulatedLoop loop, RpcHandler service) {}
 
   private final SimulatedClock clock;
   private final Random random;
@@ -33,16 +33,16 @@ public final class SimulatedNetwork {
   }
 
   /// Lets `service` answer at `address` until its loop is killed.
-  public void listen(String address, SimulatedLoop loop, Service service) {
+  public void listen(String address, SimulatedLoop loop, RpcHandler service) {
     listeners.put(address, new Listener(loop, service));
   }
 
   /// The network as the process at `address` sees it.
-  public Network from(String address, Peer peer, SimulatedLoop loop) {
-    return new Network() {
+  public RpcTransport from(String address, PeerIdentity peer, SimulatedLoop loop) {
+    return new RpcTransport() {
       @Override
       public <R extends Record> CompletableFuture<R> call(
-          String to, Request<R> request, Duration timeout) {
+          String to, ClusterRequest<R> request, Duration timeout) {
         return send(address, peer, loop, to, request, timeout);
       }
     };
@@ -69,7 +69,7 @@ public final class SimulatedNetwork {
 
   @SuppressWarnings("unchecked") // a service answers a request with its type of reply
   private <R extends Record> CompletableFuture<R> send(
-      String from, Peer peer, SimulatedLoop loop, String to, Request<R> request, Duration timeout) {
+      String from, PeerIdentity peer, SimulatedLoop loop, String to, ClusterRequest<R> request, Duration timeout) {
     var result = new CompletableFuture<R>();
     var timer = loop.schedule(timeout, () -> result.completeExceptionally(unreachable(to)));
     Consumer<Runnable> reply =
@@ -96,7 +96,7 @@ public final class SimulatedNetwork {
               .execute(() ->
                   listener
                       .loop()
-                      .when(
+                      .onComplete(
                           listener.service().handle(peer, request),
                           value -> reply.accept(() -> result.complete((R) value)),
                           failure -> reply.accept(() -> result.completeExceptionally(failure))));

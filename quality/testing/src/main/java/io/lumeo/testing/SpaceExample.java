@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,13 +20,13 @@ import java.util.stream.LongStream;
 /// sizes: a thick volume of 3 GiB in two replicas, a snapshot, and a thick clone.
 public final class SpaceExample {
   /// For the masters: scans happen only when the example asks for one.
-  public static final Timings TIMINGS =
-      new Timings(
-          Timings.STANDARD.heartbeat(),
-          Timings.STANDARD.suspect(),
-          Timings.STANDARD.down(),
-          Timings.STANDARD.lease(),
-          Timings.STANDARD.replica(),
+  public static final ClusterTimeouts TIMINGS =
+      new ClusterTimeouts(
+          ClusterTimeouts.STANDARD.heartbeat(),
+          ClusterTimeouts.STANDARD.suspect(),
+          ClusterTimeouts.STANDARD.down(),
+          ClusterTimeouts.STANDARD.lease(),
+          ClusterTimeouts.STANDARD.replica(),
           Duration.ofDays(1));
 
   private static final long MIB = 1 << 20;
@@ -40,9 +40,9 @@ public final class SpaceExample {
     void write(String volume, List<Long> offsets, int value) throws IOException;
 
     /// The last command that was kept from each datanode.
-    Map<String, DatanodeRequest.Provision> withheld();
+    Map<String, DatanodeRequest.SetProvisioning> withheld();
 
-    void deliver(String datanode, DatanodeRequest.Provision command) throws IOException;
+    void deliver(String datanode, DatanodeRequest.SetProvisioning command) throws IOException;
 
     /// Lets reports arrive, after which `check` must pass.
     void eventually(Check check) throws IOException;
@@ -127,21 +127,21 @@ public final class SpaceExample {
   }
 
   private void create() throws IOException {
-    var thick = new VolumeChange.Options(2, 1, true, null, false);
+    var thick = new ClusterVolumeChange.Options(2, 1, true, null, false);
     submit(
-        "create", new VolumeChange.Create("volume1", "volume1", 3 * GIB, thick, new TreeSet<>()));
+        "create", new ClusterVolumeChange.Create("volume1", "volume1", 3 * GIB, thick, new TreeSet<>()));
   }
 
   private void snapshot() throws IOException {
-    var snapshot = new VolumeChange.SnapshotOf("volume1", "snap1", "snap1", new TreeSet<>());
-    submit("snapshot", new VolumeChange.Snapshot(List.of(snapshot)));
+    var snapshot = new ClusterVolumeChange.SnapshotSpec("volume1", "snap1", "snap1", new TreeSet<>());
+    submit("snapshot", new ClusterVolumeChange.Snapshot(List.of(snapshot)));
   }
 
   private void cloneThick() throws IOException {
-    submit("clone", new VolumeChange.Clone("snap1", "volume2", "volume2", true, new TreeSet<>()));
+    submit("clone", new ClusterVolumeChange.Clone("snap1", "volume2", "volume2", true, new TreeSet<>()));
   }
 
-  private void submit(String id, VolumeChange change) throws IOException {
+  private void submit(String id, ClusterVolumeChange change) throws IOException {
     cluster.call(new AdminRequest.Submit(id, change));
   }
 
@@ -151,12 +151,12 @@ public final class SpaceExample {
   }
 
   private void scan() throws IOException {
-    cluster.call(new AdminRequest.Scan());
+    cluster.call(new AdminRequest.ScanSpace());
   }
 
   /// The commands of both datanodes that make the eight extents thin, or thick.
-  private Map<String, DatanodeRequest.Provision> withheld(boolean thin) throws IOException {
-    var commands = new TreeMap<String, DatanodeRequest.Provision>();
+  private Map<String, DatanodeRequest.SetProvisioning> withheld(boolean thin) throws IOException {
+    var commands = new TreeMap<String, DatanodeRequest.SetProvisioning>();
     cluster.eventually(() -> {
       commands.putAll(cluster.withheld());
       assertEquals(
@@ -169,7 +169,7 @@ public final class SpaceExample {
     return commands;
   }
 
-  private void deliver(Map<String, DatanodeRequest.Provision> commands) throws IOException {
+  private void deliver(Map<String, DatanodeRequest.SetProvisioning> commands) throws IOException {
     for (var command : commands.entrySet()) {
       cluster.deliver(command.getKey(), command.getValue());
     }
@@ -183,13 +183,13 @@ public final class SpaceExample {
     cluster.eventually(() -> assertEquals(bytes, space().allocatedBytes()));
   }
 
-  private ClusterStatus.Space space() throws IOException {
-    return cluster.call(new AdminRequest.Status(false)).space();
+  private ClusterStatus.SpaceUsage space() throws IOException {
+    return cluster.call(new AdminRequest.GetStatus(false)).space();
   }
 
   /// The cluster, each node, its reported thin use, and shared/unique of the three volumes.
   private String row() throws IOException {
-    var status = cluster.call(new AdminRequest.Status(false));
+    var status = cluster.call(new AdminRequest.GetStatus(false));
     var node = status.datanodes().getFirst().space();
     assertEquals(node, status.datanodes().getLast().space());
     var row = new StringBuilder();

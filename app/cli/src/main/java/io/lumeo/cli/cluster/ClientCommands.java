@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.service.cluster.FileDescriptions;
 import io.lumeo.service.cluster.FileService;
 import io.lumeo.storage.StorageSystemException;
@@ -183,7 +183,7 @@ public final class ClientCommands {
     var verified = files(options, false).verify(name);
     var printer = session.printer(options);
     printer.document(verified, () -> FileText.verified(verified, printer));
-    if (verified.flaws().stream().anyMatch(Flaw::damaged)) {
+    if (verified.flaws().stream().anyMatch(FileDefect::damaged)) {
       return ExitCode.DAMAGED.code();
     }
     return (verified.flaws().isEmpty() ? ExitCode.OK : ExitCode.UNREACHABLE).code();

@@ -5,7 +5,7 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterRecoveryService;
@@ -148,7 +148,7 @@ public final class ClusterCommands {
           Duration validFor)
       throws StorageSystemException, IOException {
     var cluster = cluster(options);
-    var token = cluster.newToken(Peer.Role.valueOf(role.name()), validFor);
+    var token = cluster.newToken(PeerIdentity.Role.valueOf(role.name()), validFor);
     printer(options).done(token, new Token(token, role, validFor.toSeconds()));
   }
 
@@ -336,7 +336,7 @@ public final class ClusterCommands {
           boolean yes)
       throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes))
-        .revoke(new Peer(Peer.Role.valueOf(role.name()), name));
+        .revoke(new PeerIdentity(PeerIdentity.Role.valueOf(role.name()), name));
     printer(options)
         .done(
             "the certificate of %s %s is revoked".formatted(JsonRecordMapper.enumName(role), name),

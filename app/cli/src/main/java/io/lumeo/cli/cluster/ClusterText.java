@@ -30,9 +30,9 @@ final class ClusterText {
           Column.text("ADDRESS", NodeView::address),
           Column.text("ZONE", NodeView::zone),
           Column.<NodeView>text("HOST", NodeView::host).ifWide(),
-          Column.number("SIZE", node -> size(node, ClusterStatus.Space::validBytes)),
+          Column.number("SIZE", node -> size(node, ClusterStatus.SpaceUsage::validBytes)),
           Column.number("ALLOCATED", ClusterText::allocated),
-          Column.<NodeView>number("ON DISK", node -> size(node, ClusterStatus.Space::usedBytes))
+          Column.<NodeView>number("ON DISK", node -> size(node, ClusterStatus.SpaceUsage::usedBytes))
               .ifWide(),
           Column.number("EXTENTS", NodeView::extents),
           Column.number("VOLUMES", NodeView::volumes),
@@ -99,7 +99,7 @@ final class ClusterText {
   /// The replicas of a datanode that is down count until it returns and deletes them, or is
   /// removed.
   private static @Nullable String allocated(NodeView node) {
-    var size = size(node, ClusterStatus.Space::allocatedBytes);
+    var size = size(node, ClusterStatus.SpaceUsage::allocatedBytes);
     var space = node.space();
     boolean leftOver =
         node.state() == NodeView.State.DOWN
@@ -126,7 +126,7 @@ final class ClusterText {
             .collect(Collectors.joining("; ", "mixed: ", "")));
   }
 
-  static String space(ClusterStatus.Space space) {
+  static String space(ClusterStatus.SpaceUsage space) {
     return "%s of %s allocated"
             .formatted(HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
         + unlessZero(space.promisedBytes(), ", %s pending")
@@ -164,7 +164,7 @@ final class ClusterText {
         + (node.disks().stream().anyMatch(disk -> disk.isOutOfSpace()) ? ", file system full" : "");
   }
 
-  private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.Space> figure) {
+  private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.SpaceUsage> figure) {
     var space = node.space();
     return space == null ? null : HumanFormat.bytes(figure.applyAsLong(space));
   }

@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -41,12 +41,12 @@ final class FileText {
           Column.text("TRASH", rule -> FileDescriptions.time(rule.keepDeleted())),
           Column.text("REDUNDANCY", rule -> FileDescriptions.of(rule.redundancy())));
 
-  private static final List<Column<Flaw>> FLAWS =
+  private static final List<Column<FileDefect>> FLAWS =
       List.of(
-          Column.number("FROM", Flaw::position),
-          Column.number("BYTES", Flaw::lengthBytes),
-          Column.number("SEGMENT", Flaw::segment),
-          Column.text("DATANODE", Flaw::node),
+          Column.number("FROM", FileDefect::position),
+          Column.number("BYTES", FileDefect::lengthBytes),
+          Column.number("SEGMENT", FileDefect::segment),
+          Column.text("DATANODE", FileDefect::node),
           Column.text("PROBLEM", flaw -> (flaw.damaged() ? "damaged: " : "") + flaw.problem()));
 
   private FileText() {}
@@ -97,7 +97,7 @@ final class FileText {
                 + " cluster status' shows the progress.");
       }
       if (verified.notMended().isEmpty()
-          && verified.rewritten().size() < verified.flaws().stream().filter(Flaw::silent).count()) {
+          && verified.rewritten().size() < verified.flaws().stream().filter(FileDefect::silent).count()) {
         printer.line("Some bytes are still wrong; upload the file again.");
       }
     }

@@ -7,7 +7,7 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.storage.StorageSystemException;
@@ -130,7 +130,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
 
   private List<String> liveDatanodes() throws StorageSystemException {
     return cluster.status().nodes().stream()
-        .filter(node -> node.role() == Peer.Role.DATANODE && node.state() != NodeView.State.DOWN)
+        .filter(node -> node.role() == PeerIdentity.Role.DATANODE && node.state() != NodeView.State.DOWN)
         .map(NodeView::name)
         .toList();
   }

@@ -2,7 +2,7 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterRecoveryService;
@@ -12,15 +12,15 @@ import java.util.Optional;
 
 /// Formats the report of a metadata restore.
 final class RestoreText {
-  private static final List<Column<RestoreReport.Changed>> VOLUMES =
+  private static final List<Column<RestoreReport.ChangedVolume>> VOLUMES =
       List.of(
-          Column.text("VOLUME", RestoreReport.Changed::name),
-          Column.number("NEWER EXTENTS", RestoreReport.Changed::newerExtents),
-          Column.number("MISSING EXTENTS", RestoreReport.Changed::missingExtents));
+          Column.text("VOLUME", RestoreReport.ChangedVolume::name),
+          Column.number("NEWER EXTENTS", RestoreReport.ChangedVolume::newerExtents),
+          Column.number("MISSING EXTENTS", RestoreReport.ChangedVolume::missingExtents));
 
-  private static final List<Column<RestoreReport.Found>> FOUND =
+  private static final List<Column<RestoreReport.OrphanGroup>> FOUND =
       List.of(
-          Column.text("ORPHAN", RestoreReport.Found::id),
+          Column.text("ORPHAN", RestoreReport.OrphanGroup::id),
           Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
           Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
           Column.text("DESCRIPTION", ClusterRecoveryService::meaning));
@@ -33,9 +33,9 @@ final class RestoreText {
       return Optional.empty();
     }
     return Optional.of(
-        report.waitsFor().isEmpty()
-            ? "%d datanodes have reported their replicas".formatted(report.heard().size())
-            : "waiting: " + String.join("; ", report.waitsFor()));
+        report.waitReasons().isEmpty()
+            ? "%d datanodes have reported their replicas".formatted(report.reportedDatanodes().size())
+            : "waiting: " + String.join("; ", report.waitReasons()));
   }
 
   static void print(RestoreReport report, Printer printer) {
@@ -45,7 +45,7 @@ final class RestoreText {
       return;
     }
     printer.line("the masters were restored at " + finishedAt.truncatedTo(ChronoUnit.SECONDS));
-    var volumes = report.volumes().stream().filter(it -> !Segment.isHidden(it.name())).toList();
+    var volumes = report.volumes().stream().filter(it -> !FileSegment.isHidden(it.name())).toList();
     if (!volumes.isEmpty()) {
       printer.table(volumes, VOLUMES);
     }
@@ -60,14 +60,14 @@ final class RestoreText {
               + String.join(" ", report.heldSegments()));
     }
     report.missingFiles().forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
-    if (!report.found().isEmpty()) {
-      printer.table(report.found(), FOUND);
+    if (!report.orphans().isEmpty()) {
+      printer.table(report.orphans(), FOUND);
       printer.line("orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
     }
-    if (!report.heldSegments().isEmpty() || !report.found().isEmpty()) {
+    if (!report.heldSegments().isEmpty() || !report.orphans().isEmpty()) {
       printer.line("'lumeo cluster recover-files' recovers the files that were uploaded or moved");
     }
-    for (var node : report.latecomers()) {
+    for (var node : report.staleDatanodes()) {
       printer.line(
           ("%s missed the restore and is excluded; restore again, or wipe it with 'lumeo"
               + " cluster discard'")

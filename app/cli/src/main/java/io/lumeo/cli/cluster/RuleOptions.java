@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.RuleEdit;
+import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
 import io.lumeo.service.cluster.RuleRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +71,6 @@ final class RuleOptions extends ClusterOptions {
         directory,
         anyPrefix,
         remove,
-        new RuleEdit(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes));
+        new DirectoryRuleUpdate(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes));
   }
 }

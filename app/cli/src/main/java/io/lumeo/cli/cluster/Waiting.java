@@ -53,7 +53,7 @@ record Waiting(WaitOptions options, Printer printer) {
     var text = new StringBuilder();
     var copies = cluster.healing().copies();
     if (!copies.isEmpty()) {
-      long left = copies.stream().mapToLong(ClusterStatus.Copy::remainingBytes).sum();
+      long left = copies.stream().mapToLong(ClusterStatus.CopyProgress::remainingBytes).sum();
       text.append("; copying %d, %s to go".formatted(copies.size(), HumanFormat.approximateBytes(left)));
     }
     cluster

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,11 +18,11 @@ class ClusterTextTest {
   }
 
   private static List<String> cells(NodeView.State state, int extents) {
-    var space = new ClusterStatus.Space(1 << 30, 0, 2 << 20, 0, 0, 0, 0);
+    var space = new ClusterStatus.SpaceUsage(1 << 30, 0, 2 << 20, 0, 0, 0, 0);
     var node =
         new NodeView(
             "d",
-            Peer.Role.DATANODE,
+            PeerIdentity.Role.DATANODE,
             state,
             false,
             "",

@@ -13,7 +13,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.s3.auth.AccessKeyView;
-import io.lumeo.s3.auth.AccessKeys;
+import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.service.cluster.AccessKeyService;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ObjectService;
@@ -102,7 +102,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 "POST", KEYS, "creates an access key, and returns its secret once", this::createKey)
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(BodyType.one(AccessKeyRequest.class))
-            .produces(BodyType.one(AccessKeys.Issued.class)),
+            .produces(BodyType.one(AccessKeyStore.IssuedAccessKey.class)),
         ApiRoute.of(
                 "POST",
                 KEYS + "/{key}/confirm",

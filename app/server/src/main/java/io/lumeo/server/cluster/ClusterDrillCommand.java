@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.BackupPlace;
-import io.lumeo.cluster.node.Drill;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.node.RestoreDrill;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.server.LogFile;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -69,11 +69,11 @@ public final class ClusterDrillCommand implements Callable<Integer> {
     write(file, "result:  NOT FINISHED\n");
     var directory = scratch != null ? scratch : requireNonNull(file.getParent());
     try (var _ = LogFile.begin(directory);
-        var place = BackupPlace.of(backup, environment.environment());
+        var place = BackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
-      var opened = place.data();
-      say("backup:  " + opened.place());
-      Drill.run(opened, directory, step -> say(step, bar), bar);
+      var opened = place.openData();
+      say("backup:  " + opened.location());
+      RestoreDrill.run(opened, directory, step -> say(step, bar), bar);
     } catch (IOException e) {
       write(file, "result:  FAILED: %s\n".formatted(e.getMessage()));
       throw e;
@@ -84,9 +84,9 @@ public final class ClusterDrillCommand implements Callable<Integer> {
   }
 
   /// Closing takes the bar off the line; it is drawn again at its next report.
-  private void say(Drill.Step step, ProgressBar bar) {
+  private void say(RestoreDrill.DrillStep step, ProgressBar bar) {
     bar.close();
-    say("%7s  %s".formatted(seconds(step.took()), step.what()));
+    say("%7s  %s".formatted(seconds(step.duration()), step.description()));
   }
 
   private void say(String line) {

@@ -2,10 +2,10 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupPlace;
-import io.lumeo.cluster.node.MasterExport;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -58,8 +58,8 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var saved = MasterExport.read(NodeConfiguration.read(file, Peer.Role.MASTER), singleMaster);
-    try (var place = BackupPlace.of(target, environment.environment())) {
+    var saved = MasterStateExporter.read(NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
+    try (var place = BackupLocation.of(target, environment.environment())) {
       console.print(place.write(saved).path() + "\n");
     }
     return ExitCode.OK.code();

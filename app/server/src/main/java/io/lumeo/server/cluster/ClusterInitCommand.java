@@ -2,9 +2,9 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,9 +47,9 @@ public final class ClusterInitCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var masters = new ArrayList<NodeConfiguration>();
     for (var file : files) {
-      masters.add(NodeConfiguration.read(file, Peer.Role.MASTER));
+      masters.add(NodeConfiguration.read(file, PeerIdentity.Role.MASTER));
     }
-    var uuid = new ClusterDirectory(directory).found(masters);
+    var uuid = new ClusterAdminDirectory(directory).initialize(masters);
     var text = new StringBuilder("Initialized cluster %s. Next:\n".formatted(uuid));
     for (var file : files) {
       text.append("  %s cluster master -config %s\n".formatted(console.command(), file));

@@ -3,7 +3,7 @@ package io.lumeo.server.cluster;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class ClusterJoinCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     var token = JoinToken.parse(Objects.requireNonNullElse(console.in().readLine(), ""));
-    var uuid = new ClusterDirectory(directory).join(token, name, masters);
+    var uuid = new ClusterAdminDirectory(directory).join(token, name, masters);
     console.print("%s manages the cluster %s now\n".formatted(directory, uuid));
     return ExitCode.OK.code();
   }

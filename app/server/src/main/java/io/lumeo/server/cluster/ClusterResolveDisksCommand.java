@@ -3,9 +3,9 @@ package io.lumeo.server.cluster;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.node.RevertedDisks;
-import io.lumeo.cluster.node.RevertedDisks.Decision;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.node.DiskRollbackResolver;
+import io.lumeo.cluster.node.DiskRollbackResolver.Resolution;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -30,8 +30,8 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
         description = "Move the old data aside, and refill the disks from other datanodes.")
     boolean setAside;
 
-    Decision decision() {
-      return accept && !setAside ? Decision.ACCEPT : Decision.SET_ASIDE;
+    Resolution decision() {
+      return accept && !setAside ? Resolution.ACCEPT : Resolution.SET_ASIDE;
     }
   }
 
@@ -53,8 +53,8 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
-    var resolved = RevertedDisks.resolve(node, choice.decision());
+    var node = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
+    var resolved = DiskRollbackResolver.resolve(node, choice.decision());
     for (var disk : resolved) {
       console.print(
           disk.keptIn() == null

@@ -3,10 +3,10 @@ package io.lumeo.server.cluster;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.BackupPlace;
-import io.lumeo.cluster.node.DatanodeRestore;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.node.DatanodeRestorer;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,11 +49,11 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
-    DatanodeRestore.Result result;
-    try (var place = BackupPlace.of(backup, environment.environment());
+    var node = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
+    DatanodeRestorer.Result result;
+    try (var place = BackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
-      result = DatanodeRestore.run(place.data(), node, all, bar);
+      result = DatanodeRestorer.run(place.openData(), node, all, bar);
     }
     console.print(
         "restored %d replicas to %s from %s (%d already present); start the datanode\n"

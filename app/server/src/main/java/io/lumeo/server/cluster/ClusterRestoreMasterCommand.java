@@ -2,10 +2,10 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupPlace;
-import io.lumeo.cluster.node.MasterUnpacking;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.node.MasterBackupInstaller;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,10 +45,10 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var node = NodeConfiguration.read(file, Peer.Role.MASTER);
-    try (var place = BackupPlace.of(backup, environment.environment())) {
-      var saved = place.metadata();
-      MasterUnpacking.run(saved, node);
+    var node = NodeConfiguration.read(file, PeerIdentity.Role.MASTER);
+    try (var place = BackupLocation.of(backup, environment.environment())) {
+      var saved = place.readMetadata();
+      MasterBackupInstaller.run(saved, node);
       console.print(
           "restored %s to the state of %s; start it when all masters are restored\n"
               .formatted(node.id(), saved.description().takenAt()));

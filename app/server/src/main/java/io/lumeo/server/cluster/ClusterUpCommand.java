@@ -5,12 +5,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.DirectoryLock;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.node.Ports;
+import io.lumeo.cluster.node.PortChecker;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.server.LogFile;
 import io.lumeo.server.Operations;
@@ -86,13 +86,13 @@ public final class ClusterUpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var dir = new ClusterDirectory(directory);
-    try (var _ = DirectoryLock.take(dir.path());
+    var dir = new ClusterAdminDirectory(directory);
+    try (var _ = DirectoryLock.acquire(dir.path());
         var log = LogFile.begin(directory)) {
-      boolean isNew = !dir.isFounded();
+      boolean isNew = !dir.isInitialized();
       var cluster =
           isNew
-              ? LocalCluster.create(dir, new LocalCluster.Shape(3, 4, 2, address)).withS3()
+              ? LocalCluster.create(dir, new LocalCluster.ClusterTopology(3, 4, 2, address)).withS3()
               : LocalCluster.open(dir);
       log.open();
       stop.arm();
@@ -148,9 +148,9 @@ public final class ClusterUpCommand implements Callable<Integer> {
       if (ask(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =
-            new VolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
+            new ClusterVolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
         var create =
-            new VolumeChange.Create(
+            new ClusterVolumeChange.Create(
                 uuid,
                 ServerOptions.FIRST_VOLUME,
                 ServerOptions.FIRST_VOLUME_BYTES,
@@ -180,7 +180,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
     int free =
         IntStream.range(CONSOLE_PORT, CONSOLE_PORT + CONSOLE_PORTS)
             .filter(port -> cluster.nodes().stream().noneMatch(node -> node.port() == port))
-            .filter(port -> Ports.isFree(LOOPBACK, port))
+            .filter(port -> PortChecker.isFree(LOOPBACK, port))
             .findFirst()
             .orElse(0);
     return ServerOptions.address(LOOPBACK + ":" + free);

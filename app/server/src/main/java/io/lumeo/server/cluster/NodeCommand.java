@@ -3,8 +3,8 @@ package io.lumeo.server.cluster;
 import io.lumeo.agent.process.Signals;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.node.RestartingNode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.node.NodeSupervisor;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   private static final System.Logger LOG = System.getLogger(NodeCommand.class.getName());
 
-  private final Peer.Role role;
+  private final PeerIdentity.Role role;
   private final StopSignal stop;
 
   @Option(
@@ -39,7 +39,7 @@ public final class NodeCommand implements Callable<Integer> {
       description = "The node's configuration, in JSON or YAML.")
   private Path file = Path.of("");
 
-  public NodeCommand(Peer.Role role, StopSignal stop) {
+  public NodeCommand(PeerIdentity.Role role, StopSignal stop) {
     this.role = role;
     this.stop = stop;
   }
@@ -53,7 +53,7 @@ public final class NodeCommand implements Callable<Integer> {
     }
     try (var log = NodeLog.begin(configuration)) {
       Signals.on("USR1", log::reopen);
-      try (var _ = RestartingNode.start(configuration, NodeCommand::die)) {
+      try (var _ = NodeSupervisor.start(configuration, NodeCommand::die)) {
         stop.arm();
         stop.await();
         LOG.log(Level.INFO, "stopping");

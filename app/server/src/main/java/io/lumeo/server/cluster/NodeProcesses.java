@@ -4,8 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.node.Ports;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.node.PortChecker;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.UnitFormat;
 import java.io.Closeable;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class NodeProcesses implements Closeable {
   /// Starts every node, and does not wait for them.
   synchronized void startAll() throws IOException {
     for (var node : cluster.nodes()) {
-      Ports.requireFree(node);
+      PortChecker.requireFree(node);
     }
     Files.createDirectories(logDirectory());
     for (var node : cluster.nodes()) {
@@ -98,7 +98,7 @@ final class NodeProcesses implements Closeable {
       closed = true;
       all = Map.copyOf(processes);
     }
-    for (var role : List.of(Peer.Role.GATEWAY, Peer.Role.DATANODE, Peer.Role.MASTER)) {
+    for (var role : List.of(PeerIdentity.Role.GATEWAY, PeerIdentity.Role.DATANODE, PeerIdentity.Role.MASTER)) {
       var stopping =
           cluster.nodes().stream()
               .filter(node -> node.peer().role() == role && all.containsKey(node.id()))

@@ -3,10 +3,10 @@ package io.lumeo.server.cluster;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.node.LocalDatanode;
+import io.lumeo.cluster.node.LocalDatanodeClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,8 +57,8 @@ public final class VerifyCommand implements Callable<Integer> {
     boolean damaged = false;
     boolean unchecked = false;
     for (var file : files.isEmpty() ? installed() : files) {
-      var configuration = NodeConfiguration.read(file, Peer.Role.DATANODE);
-      try (var datanode = new LocalDatanode(configuration)) {
+      var configuration = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
+      try (var datanode = new LocalDatanodeClient(configuration)) {
         damaged |= !isSound(configuration.id(), datanode);
       } catch (ClusterException e) {
         unchecked = true;
@@ -68,7 +68,7 @@ public final class VerifyCommand implements Callable<Integer> {
     return (damaged ? ExitCode.DAMAGED : unchecked ? ExitCode.UNREACHABLE : ExitCode.OK).code();
   }
 
-  private boolean isSound(String node, LocalDatanode datanode) throws IOException {
+  private boolean isSound(String node, LocalDatanodeClient datanode) throws IOException {
     var damage = new ArrayList<String>();
     var sound = "no damage is known";
     if (checksum) {

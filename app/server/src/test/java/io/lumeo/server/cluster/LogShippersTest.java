@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +76,7 @@ class LogShippersTest {
     var logger = new LoggerContext().getLogger("io.lumeo.Part");
     var event = new LoggingEvent("", logger, Level.WARN, forged, thrown, null);
     event.setInstant(TIME);
-    try (var log = NodeLog.begin(NodeConfiguration.read(configuration, Peer.Role.MASTER))) {
+    try (var log = NodeLog.begin(NodeConfiguration.read(configuration, PeerIdentity.Role.MASTER))) {
       log.write(event);
     }
     return directory.resolve("logs/master-1.log");

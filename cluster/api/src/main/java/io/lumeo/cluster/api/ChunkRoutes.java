@@ -12,70 +12,70 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Master REST routes for individual extents, which this API calls chunks.
-public record ChunkRoutes(ClusterCalls calls) {
-  private static final int PAGE = 1000;
+public record ChunkRoutes(BlockingClusterClient calls) {
+  private static final int PAGE_SIZE = 1000;
 
   /// A page of chunks.
   ///
   /// @param nextAfter the `after` value for the next page; null on the last page
-  record Page(List<AdminRequest.Chunk> chunks, @Nullable Long nextAfter) {}
+  record ChunkPage(List<AdminRequest.ChunkInfo> chunks, @Nullable Long nextAfter) {}
 
   /// The result of verifying each current replica of a chunk.
   ///
   /// @param repairing whether a replica is missing, damaged or unreachable; the leader repairs or
   ///     replaces it from the others
-  record Repair(long chunkId, boolean repairing, List<Checked> replicas) {}
+  record ChunkRepairResult(long chunkId, boolean repairing, List<ReplicaCheckResult> replicas) {}
 
   /// One replica.
   ///
   /// @param failure why it could not be checked, or null
-  record Checked(String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
+  record ReplicaCheckResult(String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
 
   public List<ApiRoute> routes() {
     return List.of(
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 "/api/v1/chunks",
                 "List the chunks of a datanode in ascending ID order.",
-                Page.class,
+                ChunkPage.class,
                 this::list)
             .withQuery("node", "The datanode; required.")
             .withQuery("after", "The next_after value of the previous page.")
             .withQuery("limit", "Page size, 1 to 1000 (default: 1000)."),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "POST",
             "/api/v1/chunks/{id}/repair",
             "Verify all replicas of a chunk and repair damaged ones.",
-            Repair.class,
+            ChunkRepairResult.class,
             request -> repair(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))));
   }
 
-  private Page list(RequestContext request) throws IOException {
+  private ChunkPage list(RequestContext request) throws IOException {
     var node =
         request
             .query("node")
             .orElseThrow(() ->
                 new ClusterException(Code.INVALID, "the 'node' parameter is required, for example ?node=datanode-1"));
-    int limit = (int) request.number("limit", 1, PAGE, PAGE);
+    int limit = (int) request.number("limit", 1, PAGE_SIZE, PAGE_SIZE);
     long after = request.number("after", 0, Long.MAX_VALUE, 0);
-    var chunks = calls.leader(new AdminRequest.ListChunks(node, after, limit)).chunks();
-    return new Page(chunks, chunks.size() < limit ? null : chunks.getLast().id());
+    var chunks = calls.callLeader(new AdminRequest.ListChunks(node, after, limit)).chunks();
+    return new ChunkPage(chunks, chunks.size() < limit ? null : chunks.getLast().id());
   }
 
-  private Repair repair(long id) throws IOException {
-    var chunk = calls.leader(new AdminRequest.GetChunk(id));
+  private ChunkRepairResult repair(long id) throws IOException {
+    var chunk = calls.callLeader(new AdminRequest.GetChunk(id));
     if (chunk.generation() == 0) {
-      return new Repair(id, false, List.of()); // never written, so no datanode has it
+      return new ChunkRepairResult(id, false, List.of()); // never written, so no datanode has it
     }
     var status = calls.status();
-    var replicas = new ArrayList<Checked>();
+    var replicas = new ArrayList<ReplicaCheckResult>();
     for (var node : chunk.current()) {
       try {
         var address = NodeRoutes.datanode(status, node).status().address();
-        var found = calls.node(address, new DatanodeRequest.Verify(id));
-        replicas.add(new Checked(node, found.checkedBytes(), found.damagedBlocks(), null));
+        var found = calls.callNode(address, new DatanodeRequest.VerifyReplica(id));
+        replicas.add(new ReplicaCheckResult(node, found.checkedBytes(), found.damagedBlocks(), null));
       } catch (ClusterException e) {
-        replicas.add(new Checked(node, 0, 0, e.getMessage()));
+        replicas.add(new ReplicaCheckResult(node, 0, 0, e.getMessage()));
       }
     }
     if (replicas.stream().allMatch(replica -> replica.failure() != null)) {
@@ -84,9 +84,9 @@ public record ChunkRoutes(ClusterCalls calls) {
           "cannot repair chunk %d: no replica is readable; start one of %s"
               .formatted(id, chunk.current()));
     }
-    boolean whole =
+    boolean healthy =
         replicas.size() >= chunk.replicas()
             && replicas.stream().allMatch(it -> it.failure() == null && it.damagedBlocks() == 0);
-    return new Repair(id, !whole, replicas);
+    return new ChunkRepairResult(id, !healthy, replicas);
   }
 }

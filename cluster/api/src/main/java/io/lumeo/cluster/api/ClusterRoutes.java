@@ -2,7 +2,7 @@ package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
@@ -12,9 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Master REST routes for cluster health, recovery and rebalancing.
-public record ClusterRoutes(ClusterCalls calls) {
+public record ClusterRoutes(BlockingClusterClient calls) {
   /// The overall health state of a cluster.
-  enum Condition {
+  enum HealthState {
     HEALTHY,
     /// All data is available, but a repair is running or operator action is required.
     DEGRADED,
@@ -25,34 +25,34 @@ public record ClusterRoutes(ClusterCalls calls) {
   /// The health of a cluster.
   ///
   /// @param asyncWalNodes the datanodes that may acknowledge a flush before it is on disk
-  record Health(Condition status, List<ProblemView> problems, List<String> asyncWalNodes) {}
+  record ClusterHealth(HealthState status, List<ProblemView> problems, List<String> asyncWalNodes) {}
 
   /// The complete status of a cluster.
   ///
   /// @param stale whether it may be outdated because there is no quorum
-  record Status(
+  record ClusterOverview(
       String cluster,
       boolean stale,
-      Health health,
+      ClusterHealth health,
       @Nullable String leaderId,
-      ClusterStatus.Space space,
-      Recovery recovery,
-      List<NodeBody> nodes) {}
+      ClusterStatus.SpaceUsage space,
+      RecoveryStatus recovery,
+      List<NodeResponse> nodes) {}
 
   /// The progress of repair and rebalancing.
   ///
-  /// @param whole whether every chunk has all its replicas and none is known to be damaged
-  record Recovery(
+  /// @param fullyReplicated whether every chunk has all its replicas and none is known to be damaged
+  record RecoveryStatus(
       boolean stale,
-      boolean whole,
+      boolean fullyReplicated,
       int chunks,
       int degradedChunks,
       int unavailableChunks,
       int damagedChunks,
-      long mendedReplicas,
+      long repairedReplicas,
       boolean rebalancing,
-      List<ClusterStatus.Copy> copies,
-      List<ClusterStatus.Wait> waiting) {}
+      List<ClusterStatus.CopyProgress> copies,
+      List<ClusterStatus.WaitReason> waiting) {}
 
   public List<ApiRoute> routes() {
     return List.of(
@@ -61,86 +61,86 @@ public record ClusterRoutes(ClusterCalls calls) {
                 "/api/v1/cluster/health",
                 "Get cluster health; returns 503 if the cluster is unavailable.",
                 _ -> health())
-            .produces(BodyType.one(Health.class))
+            .produces(BodyType.one(ClusterHealth.class))
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 "/api/v1/cluster/status",
                 "Get cluster health, space, recovery progress and nodes.",
-                Status.class,
+                ClusterOverview.class,
                 _ -> status())
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 "/api/v1/recovery/status",
                 "Get the progress of repair and rebalancing.",
-                Recovery.class,
+                RecoveryStatus.class,
                 _ -> recovery(calls.status()))
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "POST",
             "/api/v1/recovery/start",
             "Request replica reports from all datanodes; repair starts automatically.",
-            Recovery.class,
-            _ -> recovery(after(new AdminRequest.Scan()))),
-        ApiJson.route(
+            RecoveryStatus.class,
+            _ -> recovery(statusAfter(new AdminRequest.ScanSpace()))),
+        SnakeCaseJson.route(
             "POST",
             "/api/v1/rebalance/start",
             "Start moving replicas to even out datanode usage.",
-            Recovery.class,
-            _ -> recovery(after(new AdminRequest.Rebalance(true)))),
-        ApiJson.route(
+            RecoveryStatus.class,
+            _ -> recovery(statusAfter(new AdminRequest.Rebalance(true)))),
+        SnakeCaseJson.route(
             "POST",
             "/api/v1/rebalance/stop",
             "Stop rebalancing; completed moves are kept.",
-            Recovery.class,
-            _ -> recovery(after(new AdminRequest.Rebalance(false)))));
+            RecoveryStatus.class,
+            _ -> recovery(statusAfter(new AdminRequest.Rebalance(false)))));
   }
 
-  private ClusterStatus after(AdminRequest<?> request) throws IOException {
-    calls.leader(request);
+  private ClusterStatus statusAfter(AdminRequest<?> request) throws IOException {
+    calls.callLeader(request);
     return calls.status();
   }
 
   private ApiResponse health() throws IOException {
     var health = health(calls.status());
-    return ApiJson.answer(health).withStatus(health.status() == Condition.UNAVAILABLE ? 503 : 200);
+    return SnakeCaseJson.response(health).withStatus(health.status() == HealthState.UNAVAILABLE ? 503 : 200);
   }
 
-  private Status status() throws IOException {
+  private ClusterOverview status() throws IOException {
     var status = calls.status();
-    return new Status(
+    return new ClusterOverview(
         status.uuid(),
         status.stale(),
         health(status),
         status.stale() ? null : status.masters().leader(),
         status.space(),
         recovery(status),
-        NodeBody.all(status));
+        NodeResponse.all(status));
   }
 
-  private static Health health(ClusterStatus status) {
-    var condition = Condition.DEGRADED;
+  private static ClusterHealth health(ClusterStatus status) {
+    var condition = HealthState.DEGRADED;
     if (status.stale() || status.healing().unavailable() > 0) {
-      condition = Condition.UNAVAILABLE;
+      condition = HealthState.UNAVAILABLE;
     } else if (status.isHealthy()) {
-      condition = Condition.HEALTHY;
+      condition = HealthState.HEALTHY;
     }
-    var async = status.vitals().stream().filter(Vitals::asyncWal).map(Vitals::node).toList();
-    return new Health(
+    var async = status.datanodeStats().stream().filter(DatanodeStats::asyncWal).map(DatanodeStats::node).toList();
+    return new ClusterHealth(
         condition, status.publicProblems().stream().map(ProblemView::of).toList(), async);
   }
 
-  private static Recovery recovery(ClusterStatus status) {
+  private static RecoveryStatus recovery(ClusterStatus status) {
     var healing = status.healing();
-    return new Recovery(
+    return new RecoveryStatus(
         status.stale(),
         !status.stale() && healing.degraded() + healing.unavailable() + healing.damaged() == 0,
         healing.extents(),
         healing.degraded(),
         healing.unavailable(),
         healing.damaged(),
-        healing.mendedReplicas(),
+        healing.repairedReplicas(),
         healing.rebalancing(),
         healing.copies(),
         healing.waiting());

@@ -4,113 +4,113 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.util.List;
 
 /// Master REST routes for listing, maintaining, decommissioning and removing nodes.
-public record NodeRoutes(ClusterCalls calls) {
+public record NodeRoutes(BlockingClusterClient calls) {
   private static final String NODE = "/api/v1/nodes/{id}";
 
   /// All nodes.
   ///
   /// @param stale whether the list may be outdated because there is no quorum
-  record Nodes(boolean stale, List<NodeBody> nodes) {}
+  record NodeList(boolean stale, List<NodeResponse> nodes) {}
 
   /// The progress of a decommission.
   ///
   /// @param done whether the datanode is empty and can be stopped and removed
   /// @param waiting the reasons why replica moves are blocked, cluster-wide
-  record Decommission(
+  record DecommissionStatus(
       String nodeId,
       boolean stale,
       boolean decommissioning,
       boolean done,
       int remainingChunks,
-      List<ClusterStatus.Wait> waiting) {}
+      List<ClusterStatus.WaitReason> waiting) {}
 
   public List<ApiRoute> routes() {
     return List.of(
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 "/api/v1/nodes",
                 "List all masters, datanodes and gateways.",
-                Nodes.class,
+                NodeList.class,
                 _ -> nodes())
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 NODE + "/status",
                 "Get the status of a node.",
-                NodeBody.class,
-                request -> NodeBody.named(calls.status(), request.pathParam("id")))
+                NodeResponse.class,
+                request -> NodeResponse.find(calls.status(), request.pathParam("id")))
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "POST",
             NODE + "/maintenance",
             "Put a datanode into maintenance; stop it once safe_to_stop is true.",
-            NodeBody.class,
+            NodeResponse.class,
             request -> setMode(request.pathParam("id"), NodeMode.MAINTENANCE)),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "DELETE",
             NODE + "/maintenance",
             "Take a datanode out of maintenance.",
-            NodeBody.class,
+            NodeResponse.class,
             request -> endMode(request.pathParam("id"), NodeMode.MAINTENANCE)),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "POST",
             NODE + "/decommission",
             "Start moving all replicas off a datanode.",
-            NodeBody.class,
+            NodeResponse.class,
             request -> setMode(request.pathParam("id"), NodeMode.DECOMMISSIONING)),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "DELETE",
             NODE + "/decommission",
             "Cancel a decommission; completed moves are kept.",
-            NodeBody.class,
+            NodeResponse.class,
             request -> endMode(request.pathParam("id"), NodeMode.DECOMMISSIONING)),
-        ApiJson.route(
+        SnakeCaseJson.route(
                 "GET",
                 NODE + "/decommission-status",
                 "Get the progress of a decommission.",
-                Decommission.class,
+                DecommissionStatus.class,
                 request -> decommission(request.pathParam("id")))
             .permitAll(),
-        ApiJson.route(
+        SnakeCaseJson.route(
             "DELETE",
             NODE,
             "Remove a node. Fails for a datanode that is running or holds the only replica"
                 + " of a chunk, and for a master while another master is down.",
-            NodeBody.class,
+            NodeResponse.class,
             request -> remove(request.pathParam("id"))));
   }
 
-  private Nodes nodes() throws IOException {
+  private NodeList nodes() throws IOException {
     var status = calls.status();
-    return new Nodes(status.stale(), NodeBody.all(status));
+    return new NodeList(status.stale(), NodeResponse.all(status));
   }
 
-  private NodeBody setMode(String node, NodeMode mode) throws IOException {
+  private NodeResponse setMode(String node, NodeMode mode) throws IOException {
     var _ = datanode(calls.status(), node);
-    calls.leader(new AdminRequest.SetMode(node, mode));
-    return NodeBody.named(calls.status(), node);
+    calls.callLeader(new AdminRequest.SetMode(node, mode));
+    return NodeResponse.find(calls.status(), node);
   }
 
   /// Ending maintenance must not cancel a decommission.
-  private NodeBody endMode(String node, NodeMode mode) throws IOException {
-    var now = datanode(calls.leader(new AdminRequest.Status(false)), node);
+  private NodeResponse endMode(String node, NodeMode mode) throws IOException {
+    var now = datanode(calls.callLeader(new AdminRequest.GetStatus(false)), node);
     return now.mode() == mode
         ? setMode(node, NodeMode.IN_SERVICE)
-        : NodeBody.named(calls.status(), node);
+        : NodeResponse.find(calls.status(), node);
   }
 
-  private Decommission decommission(String node) throws IOException {
+  private DecommissionStatus decommission(String node) throws IOException {
     var status = calls.status();
     var datanode = datanode(status, node);
     boolean decommissioning = datanode.mode() == NodeMode.DECOMMISSIONING;
-    return new Decommission(
+    return new DecommissionStatus(
         node,
         status.stale(),
         decommissioning,
@@ -119,22 +119,22 @@ public record NodeRoutes(ClusterCalls calls) {
         status.healing().waiting());
   }
 
-  private NodeBody remove(String node) throws IOException {
-    var known = NodeBody.named(calls.leader(new AdminRequest.Status(false)), node);
+  private NodeResponse remove(String node) throws IOException {
+    var known = NodeResponse.find(calls.callLeader(new AdminRequest.GetStatus(false)), node);
     if (calls.isSelf(known.address())) {
       throw new ClusterException(
           Code.REFUSED,
           "%s cannot revoke its own certificate; send the request to another master".formatted(node));
     }
-    calls.leader(
-        known.role() == Peer.Role.MASTER
+    calls.callLeader(
+        known.role() == PeerIdentity.Role.MASTER
             ? new AdminRequest.RemoveMaster(node)
             : new AdminRequest.RemoveNode(node));
-    calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
+    calls.callLeader(new AdminRequest.Revoke(new PeerIdentity(known.role(), node)));
     return known;
   }
 
-  static ClusterStatus.Datanode datanode(ClusterStatus status, String node)
+  static ClusterStatus.DatanodeInfo datanode(ClusterStatus status, String node)
       throws ClusterException {
     return status.datanodes().stream()
         .filter(datanode -> datanode.status().node().equals(node))

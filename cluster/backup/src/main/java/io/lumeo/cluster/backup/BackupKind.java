@@ -38,7 +38,7 @@ public enum BackupKind {
   }
 
   /// Returns the name for this time, advancing by seconds until it is unused.
-  String next(BackupStore store, Instant time) throws IOException {
+  String nextName(BackupStore store, Instant time) throws IOException {
     var taken = store.names(this);
     var free = time;
     while (taken.contains(nameAt(free))) {
@@ -48,7 +48,7 @@ public enum BackupKind {
   }
 
   /// Lists the names of completed backups.
-  List<String> latestFirst(BackupStore store) throws IOException {
+  List<String> listNewestFirst(BackupStore store) throws IOException {
     return store.names(this).stream()
         .filter(this::isName)
         .sorted(Comparator.reverseOrder())

@@ -9,50 +9,50 @@ import java.util.List;
 
 /// Stores cluster backups by name: a metadata archive as one file, a data backup as a directory.
 /// Backups are published atomically and durably. Not thread-safe.
-sealed interface BackupStore extends Closeable permits DirectoryStore, BucketStore {
+sealed interface BackupStore extends Closeable permits LocalBackupStore, S3BackupStore {
   /// The files of a data backup, by relative path.
-  interface Contents {
+  interface BackupContents {
     /// Fails with a `NoSuchFileException` if there is none.
     InputStream open(String file) throws IOException;
 
     long sizeBytes(String file) throws IOException;
 
     /// Whether a read of the file will either return data with this SHA-256 or fail.
-    boolean holds(String file, String sha256) throws IOException;
+    boolean matchesChecksum(String file, String sha256) throws IOException;
   }
 
   /// Writes a file.
-  interface Writer {
-    void into(OutputStream out) throws IOException;
+  interface ContentWriter {
+    void writeTo(OutputStream out) throws IOException;
   }
 
   /// A data backup that is being written. Closing discards it unless it was published.
-  interface Draft extends Closeable {
+  interface PendingBackup extends Closeable {
     /// Adds a file; nothing if `writer` throws.
-    void write(String file, Writer writer) throws IOException;
+    void write(String file, ContentWriter writer) throws IOException;
 
     /// Reuses a file of an earlier backup without copying it; returns false if that is impossible.
-    boolean share(String backup, String file) throws IOException;
+    boolean link(String backup, String file) throws IOException;
 
     void publish(String name) throws IOException;
   }
 
   /// Returns the path or URL of the store.
-  String place();
+  String location();
 
   /// Returns the path or URL of a backup.
-  String placeOf(String name);
+  String locationOf(String name);
 
   /// Lists the names of all entries that may be backups of this kind.
   List<String> names(BackupKind kind) throws IOException;
 
   void putArchive(String name, byte[] content) throws IOException;
 
-  byte[] archive(String name) throws IOException;
+  byte[] readArchive(String name) throws IOException;
 
-  Contents contents(String name) throws IOException;
+  BackupContents contents(String name) throws IOException;
 
-  Draft begin(ProgressMonitor progress) throws IOException;
+  PendingBackup begin(ProgressMonitor progress) throws IOException;
 
   void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException;
 }

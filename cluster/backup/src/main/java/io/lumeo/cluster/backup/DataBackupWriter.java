@@ -2,7 +2,7 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -35,76 +35,76 @@ import org.jspecify.annotations.Nullable;
 final class DataBackupWriter {
   private static final System.Logger LOG = System.getLogger(DataBackupWriter.class.getName());
 
-  private static final Duration RENEWAL = Duration.ofSeconds(10);
+  private static final Duration RENEW_INTERVAL = Duration.ofSeconds(10);
 
   private final AdminClient admin;
   private final BackupStore store;
-  private final BackupStore.Draft draft;
+  private final BackupStore.PendingBackup pending;
   private final String id;
   private final ProgressMonitor progress;
-  private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
-  private final SortedMap<String, String> sums = new TreeMap<>();
-  private final Set<Long> leftOut = new HashSet<>();
-  private List<ClusterStatus.Datanode> datanodes = List.of();
+  private final TreeMap<Long, BackupExtent> extents = new TreeMap<>();
+  private final SortedMap<String, String> checksums = new TreeMap<>();
+  private final Set<Long> skipped = new HashSet<>();
+  private List<ClusterStatus.DatanodeInfo> datanodes = List.of();
   private long renewedNanos;
   private int linkedExtents;
   private long copiedBytes;
 
   private DataBackupWriter(
-      AdminClient admin, BackupStore store, BackupStore.Draft draft, String id, ProgressMonitor progress) {
+      AdminClient admin, BackupStore store, BackupStore.PendingBackup pending, String id, ProgressMonitor progress) {
     this.admin = admin;
     this.store = store;
-    this.draft = draft;
+    this.pending = pending;
     this.id = id;
     this.progress = progress;
   }
 
   /// The masters allow one backup at a time, which also protects the staging area.
-  static BackupSummary take(AdminClient admin, BackupStore store, ProgressMonitor progress)
+  static BackupSummary create(AdminClient admin, BackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
     try (var _ = (Closeable) () -> admin.call(new AdminRequest.HoldBackup(id, false))) {
-      var saved = SavedMetadata.fetch(admin, id, true);
-      try (var draft = store.begin(progress)) {
-        var writer = new DataBackupWriter(admin, store, draft, id, progress);
+      var saved = MetadataBackupImage.fetch(admin, id, true);
+      try (var pending = store.begin(progress)) {
+        var writer = new DataBackupWriter(admin, store, pending, id, progress);
         writer.saveExtents(saved);
         return writer.finish(saved);
       }
     }
   }
 
-  private void saveExtents(SavedMetadata saved) throws IOException {
+  private void saveExtents(MetadataBackupImage saved) throws IOException {
     renew();
     var previous = previous(saved.description().cluster());
     var all = saved.state().writtenExtents();
     for (var extent : all) {
       progress.report("back up the extents", extents.size(), all.size());
-      goOn();
+      keepAlive();
       if (previous == null || !link(previous, extent)) {
         download(saved.state(), extent);
       }
     }
   }
 
-  private @Nullable DataBackup previous(String cluster) throws IOException {
-    for (var name : BackupKind.DATA.latestFirst(store)) {
+  private @Nullable DataBackupReader previous(String cluster) throws IOException {
+    for (var name : BackupKind.DATA.listNewestFirst(store)) {
       try {
-        var backup = new DataBackup(store, name);
+        var backup = new DataBackupReader(store, name);
         if (backup.cluster().equals(cluster)) {
           return backup;
         }
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "cannot use {0} as the base of an incremental backup: {1}", store.placeOf(name), e.getMessage());
+        LOG.log(Level.WARNING, "cannot use {0} as the base of an incremental backup: {1}", store.locationOf(name), e.getMessage());
       }
     }
     return null;
   }
 
-  private void goOn() throws IOException {
+  private void keepAlive() throws IOException {
     if (progress.isCancelled()) {
       throw new InterruptedIOException();
     }
-    if (System.nanoTime() - renewedNanos > RENEWAL.toNanos()) {
+    if (System.nanoTime() - renewedNanos > RENEW_INTERVAL.toNanos()) {
       renew();
     }
   }
@@ -112,32 +112,32 @@ final class DataBackupWriter {
   private void renew() throws IOException {
     admin.call(new AdminRequest.HoldBackup(id, true));
     renewedNanos = System.nanoTime();
-    datanodes = admin.call(new AdminRequest.Status(false)).datanodes();
+    datanodes = admin.call(new AdminRequest.GetStatus(false)).datanodes();
   }
 
   /// Verifies the file first, so that damage does not propagate to later backups.
-  private boolean link(DataBackup previous, Extent extent) throws IOException {
+  private boolean link(DataBackupReader previous, ExtentMetadata extent) throws IOException {
     var before =
         previous
             .extent(extent.pid())
             .filter(it -> it.generation() == extent.generation())
             .filter(it -> previous.parent(it).stream().allMatch(this::isSaved))
             .orElse(null);
-    var sum = before == null ? Optional.<String>empty() : previous.provenSum(before.file());
-    if (before == null || sum.isEmpty() || !draft.share(previous.name(), before.file())) {
+    var checksum = before == null ? Optional.<String>empty() : previous.verifiedChecksum(before.file());
+    if (before == null || checksum.isEmpty() || !pending.link(previous.name(), before.file())) {
       return false;
     }
-    add(before, sum.get());
+    add(before, checksum.get());
     linkedExtents++;
     return true;
   }
 
-  private boolean isSaved(SavedExtent extent) {
+  private boolean isSaved(BackupExtent extent) {
     var saved = extents.get(extent.pid());
     return saved != null && saved.generation() == extent.generation();
   }
 
-  private @Nullable SavedExtent savedAncestor(ClusterState state, Extent extent) {
+  private @Nullable BackupExtent savedAncestor(ClusterState state, ExtentMetadata extent) {
     var ancestor = state.parent(extent.pid());
     while (ancestor.isPresent() && !extents.containsKey(ancestor.get().pid())) {
       ancestor = state.parent(ancestor.get().pid());
@@ -147,19 +147,19 @@ final class DataBackupWriter {
 
   /// Repair may have moved the extent, so all other datanodes are tried after its own. Stale
   /// replicas reject the read.
-  private void download(ClusterState state, Extent extent) throws IOException {
+  private void download(ClusterState state, ExtentMetadata extent) throws IOException {
     var parent = savedAncestor(state, extent);
     var sources =
         datanodes.stream()
-            .filter(ClusterStatus.Datanode::up)
-            .map(ClusterStatus.Datanode::status)
+            .filter(ClusterStatus.DatanodeInfo::up)
+            .map(ClusterStatus.DatanodeInfo::status)
             .sorted(Comparator.comparing(node -> !extent.current().contains(node.node())))
             .toList();
     var reasons = new ArrayList<String>();
     for (var source : sources) {
       try {
         var written =
-            new ExtentDownload(admin, source.address(), extent, this::goOn).into(draft, parent);
+            new ExtentDownloader(admin, source.address(), extent, this::keepAlive).downloadTo(pending, parent);
         add(written.extent(), written.sha256());
         copiedBytes += written.sizeBytes();
         return;
@@ -168,44 +168,44 @@ final class DataBackupWriter {
         renew();
       }
     }
-    var why = reasons.isEmpty() ? "no datanode is up" : reasons.getFirst();
-    leftOut.add(extent.pid());
-    if (state.stripes().ofFragment(extent.pid()).filter(this::decodes).isEmpty()) {
+    var reason = reasons.isEmpty() ? "no datanode is up" : reasons.getFirst();
+    skipped.add(extent.pid());
+    if (state.stripes().ofFragment(extent.pid()).filter(this::isRecoverable).isEmpty()) {
       throw new StorageException.Failed(
-          "backup failed: extent %d cannot be read (%s)".formatted(extent.pid(), why),
+          "backup failed: extent %d cannot be read (%s)".formatted(extent.pid(), reason),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
     LOG.log(
         Level.WARNING,
         "skipping unreadable fragment %d, which can be rebuilt from the rest of its stripe (%s)"
-            .formatted(extent.pid(), why));
+            .formatted(extent.pid(), reason));
   }
 
-  private boolean decodes(Stripe stripe) {
-    return stripe.fragments().stream().filter(it -> leftOut.contains(it.pid())).count()
+  private boolean isRecoverable(Stripe stripe) {
+    return stripe.fragments().stream().filter(it -> skipped.contains(it.pid())).count()
         <= stripe.parity();
   }
 
-  private void add(SavedExtent extent, String sha256) {
+  private void add(BackupExtent extent, String sha256) {
     extents.put(extent.pid(), extent);
-    sums.put(extent.file(), sha256);
+    checksums.put(extent.file(), sha256);
   }
 
-  private BackupSummary finish(SavedMetadata saved) throws IOException {
+  private BackupSummary finish(MetadataBackupImage saved) throws IOException {
     var files = saved.files();
-    files.put(DataBackup.MANIFEST, Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
-    files.forEach((name, bytes) -> sums.put(name, Sha256.hex(bytes)));
+    files.put(DataBackupReader.MANIFEST, Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
+    files.forEach((name, bytes) -> checksums.put(name, Sha256.hex(bytes)));
     var lines = new StringBuilder();
-    sums.forEach((name, sum) -> lines.append(sum).append("  ").append(name).append('\n'));
-    files.put(DataBackup.SUMS, lines.toString().getBytes(StandardCharsets.US_ASCII));
+    checksums.forEach((name, checksum) -> lines.append(checksum).append("  ").append(name).append('\n'));
+    files.put(DataBackupReader.CHECKSUM_FILE, lines.toString().getBytes(StandardCharsets.US_ASCII));
     for (var file : files.entrySet()) {
-      draft.write(file.getKey(), out -> out.write(file.getValue()));
+      pending.write(file.getKey(), out -> out.write(file.getValue()));
     }
     var takenAt = saved.description().takenAt();
-    var name = BackupKind.DATA.next(store, takenAt);
-    draft.publish(name);
+    var name = BackupKind.DATA.nextName(store, takenAt);
+    pending.publish(name);
     return new BackupSummary(
-        store.placeOf(name),
+        store.locationOf(name),
         takenAt,
         saved.state().volumeCount(),
         extents.size() - linkedExtents,

@@ -24,10 +24,10 @@ final class MetadataArchive {
   private static final int MAX_FILES = 5;
 
   /// The maximum size of each file, bounded by a master's heap.
-  private static final Map<String, Integer> LIMITS =
+  private static final Map<String, Integer> MAX_FILE_BYTES =
       Map.of(
-          SavedMetadata.DIRECTORY + "/" + SavedMetadata.DESCRIPTION, 1 << 20,
-          SavedMetadata.DIRECTORY + "/" + SavedMetadata.STATE, 1 << 30);
+          MetadataBackupImage.DIRECTORY + "/" + MetadataBackupImage.DESCRIPTION, 1 << 20,
+          MetadataBackupImage.DIRECTORY + "/" + MetadataBackupImage.STATE, 1 << 30);
 
   // Field offsets in a POSIX ustar header.
   private static final int MODE = 100;
@@ -41,20 +41,20 @@ final class MetadataArchive {
 
   private MetadataArchive() {}
 
-  static BackupSummary take(AdminClient admin, BackupStore store) throws IOException {
-    return write(SavedMetadata.fetch(admin, UUID.randomUUID().toString(), false), store);
+  static BackupSummary create(AdminClient admin, BackupStore store) throws IOException {
+    return write(MetadataBackupImage.fetch(admin, UUID.randomUUID().toString(), false), store);
   }
 
-  static BackupSummary write(SavedMetadata saved, BackupStore store) throws IOException {
+  static BackupSummary write(MetadataBackupImage saved, BackupStore store) throws IOException {
     var takenAt = saved.description().takenAt();
-    var name = BackupKind.METADATA.next(store, takenAt);
+    var name = BackupKind.METADATA.nextName(store, takenAt);
     store.putArchive(name, pack(saved));
-    return new BackupSummary(store.placeOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
+    return new BackupSummary(store.locationOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
   }
 
   /// Entry names are never used as file system paths.
-  static SavedMetadata unpack(byte[] archive, String place) throws IOException {
-    var damaged = "%s is damaged or is not a metadata backup; use another backup".formatted(place);
+  static MetadataBackupImage unpack(byte[] archive, String location) throws IOException {
+    var damaged = "%s is damaged or is not a metadata backup; use another backup".formatted(location);
     var files = new HashMap<String, byte[]>();
     try (var tar = new GZIPInputStream(new ByteArrayInputStream(archive))) {
       for (int left = MAX_FILES; left > 0; left--) {
@@ -62,7 +62,7 @@ final class MetadataArchive {
         if (header[0] != 0) {
           int length = Integer.parseInt(text(header, SIZE, TIME), 8);
           var name = text(header, 0, MODE);
-          if (length > LIMITS.getOrDefault(name, -1) || files.containsKey(name)) {
+          if (length > MAX_FILE_BYTES.getOrDefault(name, -1) || files.containsKey(name)) {
             throw new IOException("unexpected archive entry");
           }
           files.put(name, tar.readNBytes(length));
@@ -72,18 +72,18 @@ final class MetadataArchive {
     } catch (IOException | IllegalArgumentException e) {
       throw new StorageException.Damaged(damaged, e);
     }
-    return SavedMetadata.of(
+    return MetadataBackupImage.of(
         file ->
             Optional.ofNullable(files.get(file))
                 .orElseThrow(() -> new StorageException.Damaged(damaged)),
-        place);
+        location);
   }
 
   private static String text(byte[] header, int from, int to) {
     return new String(header, from, to - from, StandardCharsets.US_ASCII).trim();
   }
 
-  private static byte[] pack(SavedMetadata saved) throws IOException {
+  private static byte[] pack(MetadataBackupImage saved) throws IOException {
     var packed = new ByteArrayOutputStream();
     try (var tar = new GZIPOutputStream(packed)) {
       for (var file : saved.files().entrySet()) {
@@ -108,11 +108,11 @@ final class MetadataArchive {
     put(header, CHECKSUM, " ".repeat(8));
     put(header, TYPE, "0");
     put(header, MAGIC, "ustar\0" + "00");
-    int sum = 0;
+    int checksum = 0;
     for (byte each : header) {
-      sum += each;
+      checksum += each;
     }
-    put(header, CHECKSUM, "%06o\0".formatted(sum));
+    put(header, CHECKSUM, "%06o\0".formatted(checksum));
     return header;
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.consensus;
 
-import io.lumeo.cluster.network.Consensus;
-import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
@@ -10,33 +10,33 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
 
-/// The [Consensus] provider based on [RatisLog].
-public final class RatisConsensus implements Consensus {
+/// The [ConsensusProvider] provider based on [RatisReplicatedLog].
+public final class RatisConsensus implements ConsensusProvider {
   /// Called by the service loader.
   public RatisConsensus() {}
 
   @Override
-  public void bootstrap(Path directory, List<ReplicatedLog.Member> members) throws IOException {
+  public void bootstrap(Path directory, List<ReplicatedLog.RaftMember> members) throws IOException {
     Files.createDirectories(directory);
-    new Seal(directory).clear();
-    Members.writeInitial(directory, members);
+    new RaftDirectoryManifest(directory).clear();
+    RaftMembership.writeInitial(directory, members);
   }
 
   @Override
-  public List<ReplicatedLog.Member> readOffline(
+  public List<ReplicatedLog.RaftMember> readOffline(
       Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException {
-    return new OfflineLogReader(directory, cluster, state).read();
+    return new OfflineRaftLogReader(directory, cluster, state).read();
   }
 
   @Override
-  public Path setAside(Path directory) throws IOException {
-    return new Seal(directory).setAside();
+  public Path quarantine(Path directory) throws IOException {
+    return new RaftDirectoryManifest(directory).quarantine();
   }
 
   @Override
   public Log open(
-      EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      EventLoop loop, NodeCredentials credentials, Settings settings, ReplicatedLog.StateMachine state)
       throws IOException {
-    return RatisLog.open(loop, credentials, settings, state);
+    return RatisReplicatedLog.open(loop, credentials, settings, state);
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.consensus;
 
-import io.lumeo.cluster.network.Consensus;
-import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.net.InetSocketAddress;
 import java.security.Provider;
@@ -32,38 +32,38 @@ final class RatisSettings {
   private static final int MAX_ENTRIES_BETWEEN_SNAPSHOTS = 20_000;
 
   /// Roughly the longest time that a returning follower waits for the leader.
-  private static final long MAX_PAUSE_MILLIS = 250;
+  private static final long MAX_RETRY_DELAY_MILLIS = 250;
 
   static {
-    keepNettyFromBouncyCastle();
+    skipNettyBouncyCastleInit();
   }
 
   private RatisSettings() {}
 
-  static RaftProperties properties(Consensus.Settings settings) {
+  static RaftProperties properties(ConsensusProvider.Settings settings) {
     var properties = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(properties, List.of(settings.directory().toFile()));
-    transport(properties, settings.listen());
-    elections(properties, settings.electionTimeout(), settings.firstElectionTimeout());
-    log(properties, settings.maxLogBytes());
+    configureTransport(properties, settings.listen());
+    configureElections(properties, settings.electionTimeout(), settings.firstElectionTimeout());
+    configureLog(properties, settings.maxLogBytes());
     return properties;
   }
 
   /// Returns how many entries to retain after a snapshot; they fill at most a quarter of the log.
-  static long keptEntries(long maxLogBytes) {
+  static long retainedEntries(long maxLogBytes) {
     return maxLogBytes / 4 / ReplicatedLog.MAX_COMMAND_BYTES;
   }
 
   /// Configures mutual TLS that accepts only master certificates.
-  static Parameters parameters(Credentials credentials, LogBound bound) {
+  static Parameters parameters(NodeCredentials credentials, RaftLogSizeLimiter limiter) {
     var parameters = new Parameters();
     GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (server, _) -> server.intercept(new BoundedAppends(bound)));
+        parameters, (server, _) -> server.intercept(new AppendBackpressureInterceptor(limiter)));
     GrpcConfigKeys.TLS.setConf(
         parameters,
         GrpcTlsConfig.newBuilder()
             .setKeyManager(credentials.keyManager())
-            .setTrustManager(credentials.trustManager(Peer.Role.MASTER))
+            .setTrustManager(credentials.trustManager(PeerIdentity.Role.MASTER))
             .setMutualTls(true)
             .setSslProvider(SslProvider.JDK) // OpenSSL unpacks a native library on every start
             .setProtocols("TLSv1.3")
@@ -74,23 +74,23 @@ final class RatisSettings {
   /// Netty instantiates the Bouncy Castle provider if it finds the class, to read key files, which
   /// Lumeo never needs. That takes a third of a master's startup time, unless a provider of that
   /// name is already installed.
-  private static void keepNettyFromBouncyCastle() {
-    var placeholder = new EmptyProvider();
+  private static void skipNettyBouncyCastleInit() {
+    var placeholder = new PlaceholderSecurityProvider();
     if (Security.addProvider(placeholder) > 0) {
       var _ = BouncyCastleUtil.isBcProvAvailable();
       Security.removeProvider(placeholder.getName());
     }
   }
 
-  private static final class EmptyProvider extends Provider {
+  private static final class PlaceholderSecurityProvider extends Provider {
     private static final long serialVersionUID = 1;
 
-    EmptyProvider() {
+    PlaceholderSecurityProvider() {
       super("BC", "0", "Empty placeholder provider");
     }
   }
 
-  private static void transport(RaftProperties properties, InetSocketAddress listen) {
+  private static void configureTransport(RaftProperties properties, InetSocketAddress listen) {
     GrpcConfigKeys.Server.setHost(properties, listen.getAddress().getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, listen.getPort());
     // Batches are too small to hold up a heartbeat, and a second channel costs a handshake.
@@ -102,13 +102,13 @@ final class RatisSettings {
     RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
   }
 
-  private static void elections(RaftProperties properties, Duration timeout, Duration first) {
+  private static void configureElections(RaftProperties properties, Duration timeout, Duration first) {
     Rpc.setFirstElectionTimeoutMin(properties, time(first));
     Rpc.setFirstElectionTimeoutMax(properties, time(first.multipliedBy(2)));
     Rpc.setTimeoutMin(properties, time(timeout));
     Rpc.setTimeoutMax(properties, time(timeout.multipliedBy(2)));
     // After a rejection the leader backs off, by default for up to 5 s, and sends no heartbeats.
-    long pauseMillis = Math.min(MAX_PAUSE_MILLIS, timeout.toMillis() / 4);
+    long pauseMillis = Math.min(MAX_RETRY_DELAY_MILLIS, timeout.toMillis() / 4);
     Log.Appender.setRetryPolicy(
         properties, "10ms,5, " + pauseMillis + "ms," + Integer.MAX_VALUE / 2);
     // By default a leader that lost its majority stays out of elections for 10 s,
@@ -118,7 +118,7 @@ final class RatisSettings {
     RaftServerConfigKeys.setCloseThreshold(properties, time(Duration.ofDays(3650)));
   }
 
-  private static void log(RaftProperties properties, long maxBytes) {
+  private static void configureLog(RaftProperties properties, long maxBytes) {
     long segmentBytes = Math.max(maxBytes / 8, BATCH_BYTES);
     Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     Log.setPreallocatedSize(properties, SizeInBytes.valueOf(BATCH_BYTES));
@@ -132,7 +132,7 @@ final class RatisSettings {
     // snapshot.
     Log.setPurgeUptoSnapshotIndex(properties, true);
     Log.setPurgeGap(properties, 1);
-    Log.setPurgePreservationLogNum(properties, keptEntries(maxBytes));
+    Log.setPurgePreservationLogNum(properties, retainedEntries(maxBytes));
     Snapshot.setAutoTriggerEnabled(properties, true);
     Snapshot.setAutoTriggerThreshold(properties, MAX_ENTRIES_BETWEEN_SNAPSHOTS);
     Snapshot.setCreationGap(properties, 1);

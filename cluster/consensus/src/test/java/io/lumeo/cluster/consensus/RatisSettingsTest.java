@@ -2,7 +2,7 @@ package io.lumeo.cluster.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.ConsensusProvider;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -16,11 +16,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RatisSettingsTest {
   @ParameterizedTest
   @ValueSource(ints = {100, 500, 5000})
-  void aFollowerThatKeepsRefusingHearsItsLeaderWellBeforeAnElection(int timeoutMillis) {
+  void rejectingFollowerGetsHeartbeatWellBeforeElectionTimeout(int timeoutMillis) {
     var timeout = Duration.ofMillis(timeoutMillis);
     var listen = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     var settings =
-        new Consensus.Settings(Path.of("raft"), listen, timeout, timeout, 1 << 20, _ -> {});
+        new ConsensusProvider.Settings(Path.of("raft"), listen, timeout, timeout, 1 << 20, _ -> {});
     var policy =
         MultipleLinearRandomRetry.parseCommaSeparated(
             Log.Appender.retryPolicy(RatisSettings.properties(settings)));

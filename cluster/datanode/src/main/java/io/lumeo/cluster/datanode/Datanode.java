@@ -6,31 +6,31 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest.Allocation;
-import io.lumeo.cluster.protocol.DatanodeRequest.Delete;
-import io.lumeo.cluster.protocol.DatanodeRequest.Difference;
-import io.lumeo.cluster.protocol.DatanodeRequest.Fetch;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
+import io.lumeo.cluster.protocol.DatanodeRequest.DeleteReplicas;
+import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
+import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
-import io.lumeo.cluster.protocol.DatanodeRequest.Inspect;
+import io.lumeo.cluster.protocol.DatanodeRequest.InspectReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.ListReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.DatanodeRequest.Ping;
-import io.lumeo.cluster.protocol.DatanodeRequest.Prepare;
-import io.lumeo.cluster.protocol.DatanodeRequest.Provision;
+import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
-import io.lumeo.cluster.protocol.DatanodeRequest.Survey;
-import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
+import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
 import java.time.Duration;
@@ -44,10 +44,10 @@ import java.util.concurrent.atomic.LongAdder;
 /// [DatanodeRequest].
 ///
 /// Confined to its [EventLoop] unless a method states otherwise. Store calls run on worker threads.
-public final class Datanode implements Service {
+public final class Datanode implements RpcHandler {
   /// The nightly scrub starts at a random time in the hour after this local time, to stagger
   /// datanodes.
-  private static final LocalTime NIGHT = LocalTime.of(2, 0);
+  private static final LocalTime SCRUB_TIME = LocalTime.of(2, 0);
 
   /// The configuration of a datanode.
   ///
@@ -62,8 +62,8 @@ public final class Datanode implements Service {
       String host,
       String zone,
       List<String> masters,
-      Geometry geometry,
-      Timings timings,
+      ExtentGeometry geometry,
+      ClusterTimeouts timings,
       int maxConcurrentWrites,
       int readThreads) {
     /// The default for both concurrency limits.
@@ -83,8 +83,8 @@ public final class Datanode implements Service {
         String host,
         String zone,
         List<String> masters,
-        Geometry geometry,
-        Timings timings) {
+        ExtentGeometry geometry,
+        ClusterTimeouts timings) {
       this(node, address, host, zone, masters, geometry, timings, DEFAULT_LIMIT, DEFAULT_LIMIT);
     }
 
@@ -131,19 +131,19 @@ public final class Datanode implements Service {
       long writeWaitNanos) {}
 
   private final EventLoop loop;
-  private final Network network;
+  private final RpcTransport network;
   private final Settings settings;
-  private final MarkerStore markers;
+  private final DatanodeMarkerStore markers;
   private final ReplicaTable table;
-  private final Scrubber scrubber;
-  private final Reads reads;
-  private final Decisions decisions;
+  private final ReplicaScrubber scrubber;
+  private final ReplicaReadHandler readHandler;
+  private final ReplicaCommandHandler commandHandler;
   private final LongAdder syncedBytes = new LongAdder();
-  private final Syncs syncs;
-  private final Fragments fragments;
-  private final Tiering tiering;
-  private final Reporter reporter;
-  private final CompletableFuture<Done> loaded = new CompletableFuture<>();
+  private final ResyncHandler resyncHandler;
+  private final ErasureFragmentHandler fragments;
+  private final TierMigrator tierMigrator;
+  private final DatanodeReporter reporter;
+  private final CompletableFuture<Ack> loaded = new CompletableFuture<>();
   private boolean stopped;
   private long readBytes;
   private long writtenBytes;
@@ -152,83 +152,83 @@ public final class Datanode implements Service {
 
   /// Creates a datanode that does nothing until [#start]. May be called from any thread.
   public Datanode(
-      EventLoop loop, Network network, Settings settings, MarkerStore markers, List<Disk> disks) {
+      EventLoop loop, RpcTransport network, Settings settings, DatanodeMarkerStore markers, List<Disk> disks) {
     this(loop, network, settings, markers, disks, List.of());
   }
 
   /// Creates a datanode that also reports the `unopened` disks as failed.
   public Datanode(
       EventLoop loop,
-      Network network,
+      RpcTransport network,
       Settings settings,
-      MarkerStore markers,
+      DatanodeMarkerStore markers,
       List<Disk> disks,
-      List<DatanodeStatus.Disk> unopened) {
+      List<DatanodeStatus.DiskStatus> unopened) {
     this.markers = markers;
     this.loop = loop;
     this.network = network;
     this.settings = settings;
     var geometry = settings.geometry();
     table = new ReplicaTable(loop, settings, disks);
-    scrubber = new Scrubber(loop, geometry, table);
-    reads = new Reads(loop, geometry, table, scrubber);
-    var counts = new BlockCounts(loop, table);
-    var reservations = new Reservations(geometry, table, counts);
-    var placement = new Placement(geometry, table, reservations);
-    var mover = new Mover(loop, geometry, table, placement, reservations);
-    var patience = settings.timings().replica().dividedBy(8);
-    decisions =
-        new Decisions(
+    scrubber = new ReplicaScrubber(loop, geometry, table);
+    readHandler = new ReplicaReadHandler(loop, geometry, table, scrubber);
+    var counts = new ReplicaBlockCounter(loop, table);
+    var reservations = new ThickSpaceReserver(geometry, table, counts);
+    var placement = new DiskSelector(geometry, table, reservations);
+    var mover = new ReplicaMover(loop, geometry, table, placement, reservations);
+    var gapTimeout = settings.timings().replica().dividedBy(8);
+    commandHandler =
+        new ReplicaCommandHandler(
             table,
             mover,
-            new WriteSession.Context(loop, table, mover, reservations, scrubber, patience));
-    var limit = new RateLimit(loop);
-    var syncing =
-        new SyncRound.Context(
+            new ReplicaWriteSession.Context(loop, table, mover, reservations, scrubber, gapTimeout));
+    var limit = new AsyncRateLimiter(loop);
+    var resyncContext =
+        new ResyncRound.Context(
             loop, network, settings, table, mover, reservations, limit, syncedBytes);
-    syncs = new Syncs(syncing);
-    fragments = new Fragments(syncing);
-    tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
+    resyncHandler = new ResyncHandler(resyncContext);
+    fragments = new ErasureFragmentHandler(resyncContext);
+    tierMigrator = new TierMigrator(loop, geometry, table, placement, mover, scrubber);
     reporter =
-        new Reporter(loop, network, settings, table, placement, counts, reservations, unopened);
+        new DatanodeReporter(loop, network, settings, table, placement, counts, reservations, unopened);
   }
 
   /// Loads the replicas, then starts serving requests and sending heartbeats. Earlier requests
   /// wait. May be called once, from any thread.
   public void start() {
     loop.execute(() -> {
-      reporter.reincarnate();
+      reporter.newIncarnation();
       var heartbeat = settings.timings().heartbeat();
-      every(heartbeat, heartbeat, () -> table.disks().forEach(ActiveDisk::watch));
-      loop.when(Inventory.load(table, settings.geometry()), _ -> serve(), loop::fatal);
+      schedulePeriodic(heartbeat, heartbeat, () -> table.disks().forEach(AsyncDisk::checkStalled));
+      loop.onComplete(ReplicaLoader.load(table, settings.geometry()), _ -> serve(), loop::fatal);
     });
   }
 
   /// Stops answering, waits for the disks and flushes them. May be called from any thread.
   ///
   /// @return fails if a flush does
-  public CompletableFuture<Done> stop() {
-    return Steps.done()
+  public CompletableFuture<Ack> stop() {
+    return AsyncSteps.done()
         .thenComposeAsync(
             _ -> {
               stopped = true;
-              table.present().forEach(replica -> replica.fence(stopping()));
-              return Steps.forAll(table.disks(), ActiveDisk::stop);
+              table.present().forEach(replica -> replica.fence(stoppingError()));
+              return AsyncSteps.mapConcurrently(table.disks(), AsyncDisk::stop);
             },
             loop)
-        .thenApply(_ -> Done.DONE);
+        .thenApply(_ -> Ack.OK);
   }
 
   @Override
-  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     if (stopped) {
-      return failedFuture(stopping());
+      return failedFuture(stoppingError());
     } else if (!loaded.isDone()) {
       return loaded.thenCompose(_ -> handle(from, request).thenApply(Record.class::cast));
     }
     try {
       if (request instanceof DatanodeRequest<?> known) {
-        return answer(known);
+        return dispatch(known);
       }
       throw new ClusterException(
           Code.INVALID,
@@ -240,7 +240,7 @@ public final class Datanode implements Service {
   }
 
   /// Adds a disk with an empty store. The next heartbeat reports it to the masters.
-  public CompletableFuture<Done> add(Disk disk) {
+  public CompletableFuture<Ack> add(Disk disk) {
     return loaded.thenApply(done -> {
       boolean wasTiered = isTiered();
       table.add(disk);
@@ -283,99 +283,99 @@ public final class Datanode implements Service {
 
   /// Empties the write-ahead log of each online disk and releases freed space.
   public CompletableFuture<DatanodeStatus> checkpoint() {
-    var working = table.disks().stream().filter(ActiveDisk::works).toList();
-    return Steps.forAll(working, disk -> disk.apply(ExtentStore::checkpoint))
+    var working = table.disks().stream().filter(AsyncDisk::isOnline).toList();
+    return AsyncSteps.mapConcurrently(working, disk -> disk.apply(ExtentStore::checkpoint))
         .thenApply(_ -> status());
   }
 
-  static ClusterException stopping() {
+  static ClusterException stoppingError() {
     return new ClusterException(Code.UNREACHABLE, "the datanode is stopping; use another replica");
   }
 
   private void serve() {
     var heartbeat = settings.timings().heartbeat();
-    every(Duration.ZERO, heartbeat, reporter::beat);
+    schedulePeriodic(Duration.ZERO, heartbeat, reporter::sendHeartbeat);
     startTiering();
-    every(ReplicaTable.MEMORY, ReplicaTable.MEMORY.dividedBy(10), table::forget);
+    schedulePeriodic(ReplicaTable.RETENTION, ReplicaTable.RETENTION.dividedBy(10), table::expireOld);
     var day = Duration.ofDays(1);
     var now = LocalTime.ofInstant(loop.now(), ZoneId.systemDefault());
-    long untilNight = Math.floorMod(NIGHT.toSecondOfDay() - now.toSecondOfDay(), day.toSeconds());
-    every(
+    long untilNight = Math.floorMod(SCRUB_TIME.toSecondOfDay() - now.toSecondOfDay(), day.toSeconds());
+    schedulePeriodic(
         Duration.ofSeconds(untilNight + loop.random().nextInt(3600)), day, scrubber::startNightly);
-    loaded.complete(Done.DONE);
+    loaded.complete(Ack.OK);
   }
 
   private void startTiering() {
     if (isTiered()) {
-      every(settings.timings().heartbeat(), settings.timings().heartbeat(), tiering::step);
+      schedulePeriodic(settings.timings().heartbeat(), settings.timings().heartbeat(), tierMigrator::step);
     }
   }
 
   private boolean isTiered() {
-    return table.disks().stream().anyMatch(ActiveDisk::isPerformance);
+    return table.disks().stream().anyMatch(AsyncDisk::isPerformance);
   }
 
-  private void every(Duration first, Duration period, Runnable task) {
+  private void schedulePeriodic(Duration first, Duration period, Runnable task) {
     loop.schedule(
         first,
         () -> {
           if (!stopped) {
-            every(period, period, task);
+            schedulePeriodic(period, period, task);
             task.run();
           }
         });
   }
 
-  private CompletableFuture<? extends Record> answer(DatanodeRequest<?> request)
+  private CompletableFuture<? extends Record> dispatch(DatanodeRequest<?> request)
       throws ClusterException {
     return switch (request) {
       case Mutation change -> {
-        long length = WriteSession.lengthBytes(change);
+        long length = ReplicaWriteSession.lengthBytes(change);
         checkRange(change.offset(), length);
         var session = table.session(change.pid(), change.generation());
-        yield counted(() -> session.submit(change), 0, change instanceof Write ? length : 0);
+        yield withMetrics(() -> session.submit(change), 0, change instanceof Write ? length : 0);
       }
       case Flush flush ->
-          counted(
+          withMetrics(
               () -> table.session(flush.pid(), flush.generation()).flush(flush.sequence()), 0, 0);
       case Read read -> {
         checkRange(read.offset(), read.lengthBytes());
-        yield counted(() -> reads.read(read), read.lengthBytes(), 0);
+        yield withMetrics(() -> readHandler.read(read), read.lengthBytes(), 0);
       }
-      case Allocation allocation -> reads.allocation(allocation);
-      case Difference difference -> reads.difference(difference);
-      case Survey survey -> reads.survey(survey);
-      case Fetch fetch -> {
+      case GetAllocation allocation -> readHandler.allocation(allocation);
+      case DiffExtents difference -> readHandler.difference(difference);
+      case GetChangedBlocks survey -> readHandler.changedBlocks(survey);
+      case FetchBlock fetch -> {
         long blockBytes = settings.geometry().blockBytes();
         checkRange(fetch.block() * blockBytes, blockBytes);
-        yield reads.fetch(fetch);
+        yield readHandler.fetch(fetch);
       }
-      case Prepare prepare -> decisions.prepare(prepare);
-      case Delete delete -> decisions.delete(delete);
-      case Provision provision -> decisions.provision(provision);
-      case Sync sync -> syncs.sync(sync);
-      case DatanodeRequest.SyncFragment order -> fragments.sync(order);
-      case DatanodeRequest.CheckRows order -> fragments.check(order);
+      case PrepareReplicas prepare -> commandHandler.prepare(prepare);
+      case DeleteReplicas delete -> commandHandler.delete(delete);
+      case SetProvisioning provision -> commandHandler.provision(provision);
+      case Resync sync -> resyncHandler.resync(sync);
+      case DatanodeRequest.ResyncFragment order -> fragments.resync(order);
+      case DatanodeRequest.VerifyStripe order -> fragments.check(order);
       case ListReplicas list -> reporter.list(list);
-      case Inspect inspect -> reporter.inspect(inspect);
-      case DatanodeRequest.Verify(var pid) -> scrubber.verify(table.holding(pid, 0));
-      case DatanodeRequest.AskHighest _ -> completedFuture(highest());
+      case InspectReplicas inspect -> reporter.inspect(inspect);
+      case DatanodeRequest.VerifyReplica(var pid) -> scrubber.verify(table.requireComplete(pid, 0));
+      case DatanodeRequest.GetHighWaterMarks _ -> completedFuture(highWaterMarks());
       case DatanodeRequest.CheckHistory check -> checkHistory(check);
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null
-              ? Steps.done()
+              ? AsyncSteps.done()
               : network.call(other, new Ping(null), settings.timings().heartbeat());
     };
   }
 
-  private DatanodeRequest.Highest highest() {
-    var ofReplicas = table.highest();
-    return new DatanodeRequest.Highest(
-        Math.max(ofReplicas.decision(), markers.marker()), ofReplicas.pid());
+  private DatanodeRequest.HighWaterMarks highWaterMarks() {
+    var ofReplicas = table.highWaterMarks();
+    return new DatanodeRequest.HighWaterMarks(
+        Math.max(ofReplicas.commandIndex(), markers.marker()), ofReplicas.pid());
   }
 
-  private CompletableFuture<DatanodeRequest.SeenHistory> checkHistory(
+  private CompletableFuture<DatanodeRequest.HistoryReply> checkHistory(
       DatanodeRequest.CheckHistory check) throws ClusterException {
     if (!check.node().equals(settings.node())) {
       throw new ClusterException(
@@ -384,14 +384,14 @@ public final class Datanode implements Service {
     }
     var stored =
         check.marker() <= markers.marker()
-            ? Steps.done()
-            : loop.blocking(() -> {
+            ? AsyncSteps.done()
+            : loop.runBlocking(() -> {
               markers.raise(check.marker());
-              return Done.DONE;
+              return Ack.OK;
             });
     return stored.thenApply(_ ->
-        new DatanodeRequest.SeenHistory(
-            status().incarnation(), markers.marker(), table.highest().decision()));
+        new DatanodeRequest.HistoryReply(
+            status().incarnation(), markers.marker(), table.highWaterMarks().commandIndex()));
   }
 
   /// An invalid range would otherwise be treated as a disk failure.
@@ -405,7 +405,7 @@ public final class Datanode implements Service {
     }
   }
 
-  private <T> CompletableFuture<T> counted(Steps.Step<T> request, long read, long written)
+  private <T> CompletableFuture<T> withMetrics(AsyncSteps.AsyncSupplier<T> request, long read, long written)
       throws ClusterException {
     long began = loop.nanos();
     return request

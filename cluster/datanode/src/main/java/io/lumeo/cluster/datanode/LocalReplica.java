@@ -5,10 +5,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest.Mark;
-import io.lumeo.cluster.protocol.DatanodeRequest.Position;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangeCursor;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.BitSet;
@@ -17,25 +17,25 @@ import org.jspecify.annotations.Nullable;
 
 /// A datanode's state for one extent: a replica or its tombstone.
 ///
-/// All changes to its data, header, disk or session are serialized by [#turns]. Reads bypass the
+/// All changes to its data, header, disk or session are serialized by [#queue]. Reads bypass the
 /// queue and check afterwards for conflicting changes.
 final class LocalReplica {
   final long pid;
-  final Turns turns;
+  final AsyncTaskQueue queue;
 
   /// Null unless a gateway may write.
-  @Nullable WriteSession session;
+  @Nullable ReplicaWriteSession session;
 
   /// The position of the last session, while it still identifies the content.
-  @Nullable Position position;
+  @Nullable SessionPosition position;
 
   /// The latest resync, running or finished.
-  @Nullable SyncRound sync;
+  @Nullable ResyncRound resync;
 
   @Nullable Baseline baseline;
 
   /// Kept only while another datanode copies from here.
-  @Nullable ChangeLog changeLog;
+  @Nullable ChangedBlockTracker changeTracker;
 
   /// When the replica was last created, changed or removed, by the loop's clock.
   long touchedNanos;
@@ -47,12 +47,12 @@ final class LocalReplica {
   long reportVersion;
 
   /// A lower bound of the held blocks: 0 after blocks may have been freed, until the next count.
-  int leastBlocks;
+  int minBlocks;
 
   /// Whether it may have lost blocks since its last count began.
   boolean shrunk;
 
-  private @Nullable ActiveDisk disk;
+  private @Nullable AsyncDisk disk;
   private @Nullable ReplicaHeader header;
   private boolean present;
   private long tombstone;
@@ -61,11 +61,11 @@ final class LocalReplica {
   private long unflushedChange;
 
   /// The content equals that of `source` at `cursor`, except in the `unverified` blocks.
-  record Baseline(String source, Mark mark, BitSet doubtful) {}
+  record Baseline(String source, ChangeCursor cursor, BitSet unverified) {}
 
   LocalReplica(EventLoop loop, long pid) {
     this.pid = pid;
-    this.turns = new Turns(loop, 1);
+    this.queue = new AsyncTaskQueue(loop, 1);
     this.touchedNanos = loop.nanos();
   }
 
@@ -74,7 +74,7 @@ final class LocalReplica {
   }
 
   /// The current or last disk.
-  ActiveDisk disk() {
+  AsyncDisk disk() {
     return requireNonNull(disk);
   }
 
@@ -84,8 +84,8 @@ final class LocalReplica {
   }
 
   /// The index of the latest applied command.
-  long decision() {
-    return present ? header().decision() : tombstone;
+  long commandIndex() {
+    return present ? header().commandIndex() : tombstone;
   }
 
   /// Incremented whenever the replica stops being complete.
@@ -106,9 +106,9 @@ final class LocalReplica {
         pid,
         now.state(),
         now.generation(),
-        now.decision(),
+        now.commandIndex(),
         now.thin(),
-        now.provisioned(),
+        now.provisionIndex(),
         heldBlocks,
         sharedBlocks,
         mappedBlocks,
@@ -116,9 +116,9 @@ final class LocalReplica {
   }
 
   /// Reads, and retries if the replica moved to another disk meanwhile.
-  <T> CompletableFuture<T> read(ActiveDisk.Call<T> call) {
+  <T> CompletableFuture<T> read(AsyncDisk.StoreCall<T> call) {
     var from = disk();
-    return Steps.recover(
+    return AsyncSteps.recover(
         from.read(call), failure -> from.equals(disk) ? failedFuture(failure) : read(call));
   }
 
@@ -127,58 +127,58 @@ final class LocalReplica {
   }
 
   /// Records a completed data change.
-  void changed(boolean durable) {
+  void onChanged(boolean durable) {
     unflushedChange = durable ? 0 : disk().changes();
   }
 
   /// Makes the changes of its bytes durable; costs nothing if they are.
-  CompletableFuture<Done> flush() {
+  CompletableFuture<Ack> flush() {
     return disk().flush(unflushedChange);
   }
 
   /// Ends the write session and the resync.
-  void fence(ClusterException why) {
+  void fence(ClusterException cause) {
     var oldSession = session;
-    var oldSync = sync;
+    var oldResync = resync;
     session = null;
-    sync = null;
+    resync = null;
     if (oldSession != null) {
       position = oldSession.position();
-      oldSession.end(why);
+      oldSession.end(cause);
     }
-    if (oldSync != null) {
-      oldSync.end(why);
+    if (oldResync != null) {
+      oldResync.end(cause);
     }
   }
 
   /// If the disk changes, the content must already be durable on `newDisk`.
-  void place(ActiveDisk newDisk, ReplicaHeader newHeader) {
+  void place(AsyncDisk newDisk, ReplicaHeader newHeader) {
     if (!newDisk.equals(disk)) {
       unflushedChange = 0;
     }
     if (!newHeader.isComplete()) {
       resets++;
-      changeLog = null;
+      changeTracker = null;
     }
     disk = newDisk;
     header = newHeader;
     present = true;
   }
 
-  void bury(long decision) {
-    tombstone = Math.max(decision(), decision);
+  void markDeleted(long commandIndex) {
+    tombstone = Math.max(commandIndex(), commandIndex);
     present = false;
     resets++;
     position = null;
     baseline = null;
-    changeLog = null;
+    changeTracker = null;
   }
 
-  ClusterException superseded(long by) {
+  ClusterException supersededError(long newerIndex) {
     return new ClusterException(
         Code.STALE,
         ("this request was superseded by command %d for extent %d; get the current state"
             + " from the masters")
-            .formatted(by, pid));
+            .formatted(newerIndex, pid));
   }
 }

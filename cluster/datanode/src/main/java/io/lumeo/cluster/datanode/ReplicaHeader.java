@@ -13,26 +13,26 @@ import org.jspecify.annotations.Nullable;
 
 /// The durable metadata of a replica.
 ///
-/// @param decision the index of the latest applied command, excluding provisioning
+/// @param commandIndex the index of the latest applied command, excluding provisioning
 /// @param round the last resync round of that command, or [#NO_ROUND]
-/// @param provisioned the index of the command that last set it to thin or thick, or 0
+/// @param provisionIndex the index of the command that last set it to thin or thick, or 0
 /// @param lineage identifies the replicas that it may share blocks with
 /// @param label null until a master or a resync source supplies it
 record ReplicaHeader(
     ReplicaState state,
     long generation,
-    long decision,
+    long commandIndex,
     long round,
     boolean thin,
     boolean pinned,
-    long provisioned,
+    long provisionIndex,
     Lineage lineage,
     @Nullable ReplicaLabel label) {
   static final long NO_ROUND = Long.MIN_VALUE;
 
   /// Orders two copies of one replica, as a crash during a move or a returning disk leaves them.
   static final Comparator<ReplicaHeader> OLDER_FIRST =
-      Comparator.comparingLong(ReplicaHeader::decision)
+      Comparator.comparingLong(ReplicaHeader::commandIndex)
           .thenComparingLong(ReplicaHeader::round)
           .thenComparing(ReplicaHeader::isComplete)
           .thenComparingLong(header -> header.lineage().moves());
@@ -81,59 +81,59 @@ record ReplicaHeader(
 
   static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
     boolean labeled = bytes.length == LAYOUT.byteSize();
-    if ((!labeled && bytes.length != at("volume")) || bytes[(int) at("format")] != FORMAT) {
+    if ((!labeled && bytes.length != offsetOf("volume")) || bytes[(int) offsetOf("format")] != FORMAT) {
       throw new IOException(
           "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
               .formatted(pid));
     }
     var from = MemorySegment.ofArray(bytes);
-    int flags = from.get(ValueLayout.JAVA_BYTE, at("flags"));
+    int flags = from.get(ValueLayout.JAVA_BYTE, offsetOf("flags"));
     var whenComplete = (flags & DAMAGED) == 0 ? ReplicaState.COMPLETE : ReplicaState.DAMAGED;
     return new ReplicaHeader(
         (flags & COMPLETE) == 0 ? ReplicaState.SYNCING : whenComplete,
-        from.get(LONG, at("generation")),
-        from.get(LONG, at("decision")),
-        from.get(LONG, at("round")),
+        from.get(LONG, offsetOf("generation")),
+        from.get(LONG, offsetOf("decision")),
+        from.get(LONG, offsetOf("round")),
         (flags & THIN) != 0,
         (flags & PINNED) != 0,
-        from.get(LONG, at("provisioned")),
+        from.get(LONG, offsetOf("provisioned")),
         new Lineage(
-            from.get(LONG, at("family")),
-            from.get(LONG, at("parent")),
-            from.get(LONG, at("moves"))),
+            from.get(LONG, offsetOf("family")),
+            from.get(LONG, offsetOf("parent")),
+            from.get(LONG, offsetOf("moves"))),
         labeled ? label(from) : null);
   }
 
   private static ReplicaLabel label(MemorySegment from) {
     return new ReplicaLabel(
-        from.get(LONG, at("volume")),
-        from.get(LONG, at("branch")),
-        (int) from.get(LONG, at("slot")),
-        from.get(LONG, at("size")));
+        from.get(LONG, offsetOf("volume")),
+        from.get(LONG, offsetOf("branch")),
+        (int) from.get(LONG, offsetOf("slot")),
+        from.get(LONG, offsetOf("size")));
   }
 
   byte[] encode() {
-    var bytes = new byte[(int) (label == null ? at("volume") : LAYOUT.byteSize())];
+    var bytes = new byte[(int) (label == null ? offsetOf("volume") : LAYOUT.byteSize())];
     var to = MemorySegment.ofArray(bytes);
     int flags =
         (isComplete() ? COMPLETE : 0)
             | (state == ReplicaState.DAMAGED ? DAMAGED : 0)
             | (thin ? THIN : 0)
             | (pinned ? PINNED : 0);
-    to.set(ValueLayout.JAVA_BYTE, at("format"), FORMAT);
-    to.set(ValueLayout.JAVA_BYTE, at("flags"), (byte) flags);
-    to.set(LONG, at("generation"), generation);
-    to.set(LONG, at("decision"), decision);
-    to.set(LONG, at("round"), round);
-    to.set(LONG, at("provisioned"), provisioned);
-    to.set(LONG, at("family"), lineage.family());
-    to.set(LONG, at("parent"), lineage.parent());
-    to.set(LONG, at("moves"), lineage.moves());
+    to.set(ValueLayout.JAVA_BYTE, offsetOf("format"), FORMAT);
+    to.set(ValueLayout.JAVA_BYTE, offsetOf("flags"), (byte) flags);
+    to.set(LONG, offsetOf("generation"), generation);
+    to.set(LONG, offsetOf("decision"), commandIndex);
+    to.set(LONG, offsetOf("round"), round);
+    to.set(LONG, offsetOf("provisioned"), provisionIndex);
+    to.set(LONG, offsetOf("family"), lineage.family());
+    to.set(LONG, offsetOf("parent"), lineage.parent());
+    to.set(LONG, offsetOf("moves"), lineage.moves());
     if (label != null) {
-      to.set(LONG, at("volume"), label.volume());
-      to.set(LONG, at("branch"), label.branch());
-      to.set(LONG, at("slot"), label.slot());
-      to.set(LONG, at("size"), label.sizeBytes());
+      to.set(LONG, offsetOf("volume"), label.volume());
+      to.set(LONG, offsetOf("branch"), label.branch());
+      to.set(LONG, offsetOf("slot"), label.slot());
+      to.set(LONG, offsetOf("size"), label.sizeBytes());
     }
     return bytes;
   }
@@ -145,27 +145,27 @@ record ReplicaHeader(
 
   ReplicaHeader withState(ReplicaState state) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
   }
 
   ReplicaHeader withGeneration(long generation) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
   }
 
-  ReplicaHeader withDecision(long decision, long round) {
+  ReplicaHeader withCommandIndex(long commandIndex, long round) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
   }
 
-  ReplicaHeader withProvisioning(boolean thin, boolean pinned, long provisioned) {
+  ReplicaHeader withProvisioning(boolean thin, boolean pinned, long provisionIndex) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
   }
 
   ReplicaHeader withLineage(Lineage lineage) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
   }
 
   /// Null leaves the label as it is.
@@ -173,10 +173,10 @@ record ReplicaHeader(
     return newLabel == null
         ? this
         : new ReplicaHeader(
-            state, generation, decision, round, thin, pinned, provisioned, lineage, newLabel);
+            state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, newLabel);
   }
 
-  private static long at(String field) {
+  private static long offsetOf(String field) {
     return LAYOUT.byteOffset(MemoryLayout.PathElement.groupElement(field));
   }
 }

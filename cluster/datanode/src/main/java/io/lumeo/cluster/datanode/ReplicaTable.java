@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,22 +25,22 @@ import org.jspecify.annotations.Nullable;
 /// The in-memory index of a datanode's replicas and tombstones, with usage totals per disk.
 final class ReplicaTable {
   /// How long tombstones and unused change trackers are kept.
-  static final Duration MEMORY = Duration.ofMinutes(10);
+  static final Duration RETENTION = Duration.ofMinutes(10);
 
   private final EventLoop loop;
   private final Datanode.Settings settings;
-  private final Geometry geometry;
-  private final Map<ActiveDisk, Usage> usage = new HashMap<>();
-  private final List<ActiveDisk> disks = new ArrayList<>();
+  private final ExtentGeometry geometry;
+  private final Map<AsyncDisk, DiskUsage> usage = new HashMap<>();
+  private final List<AsyncDisk> disks = new ArrayList<>();
   private final TreeMap<Long, LocalReplica> replicas = new TreeMap<>();
   private final Map<Long, TreeMap<Long, LocalReplica>> families = new HashMap<>();
   private final Set<LocalReplica> uncounted = new LinkedHashSet<>();
   private long version = 1;
-  private long forgottenVersion;
-  private long forgottenDecision;
+  private long expiredVersion;
+  private long expiredCommandIndex;
 
   /// The totals of the replicas on one disk.
-  static final class Usage {
+  static final class DiskUsage {
     long replicas;
     long pinnedReplicas;
     long blocks;
@@ -63,15 +63,15 @@ final class ReplicaTable {
   }
 
   void add(Datanode.Disk disk) {
-    disks.add(new ActiveDisk(loop, disk, settings, this::lose));
-    usage.put(disks.getLast(), new Usage());
+    disks.add(new AsyncDisk(loop, disk, settings, this::onDiskFailed));
+    usage.put(disks.getLast(), new DiskUsage());
   }
 
-  List<ActiveDisk> disks() {
+  List<AsyncDisk> disks() {
     return disks;
   }
 
-  Usage usage(ActiveDisk disk) {
+  DiskUsage usage(AsyncDisk disk) {
     return requireNonNull(usage.get(disk));
   }
 
@@ -81,25 +81,25 @@ final class ReplicaTable {
   }
 
   /// Changes up to this version may be forgotten.
-  long forgottenVersion() {
-    return forgottenVersion;
+  long expiredVersion() {
+    return expiredVersion;
   }
 
   /// The highest command index of any expired tombstone. It substitutes for all of them.
-  long forgottenDecision() {
-    return forgottenDecision;
+  long expiredCommandIndex() {
+    return expiredCommandIndex;
   }
 
-  DatanodeRequest.Highest highest() {
-    long decision = forgottenDecision;
+  DatanodeRequest.HighWaterMarks highWaterMarks() {
+    long commandIndex = expiredCommandIndex;
     for (var replica : replicas.values()) {
-      long provisioned = replica.isPresent() ? replica.header().provisioned() : 0;
-      decision = Math.max(decision, Math.max(replica.decision(), provisioned));
+      long provisioned = replica.isPresent() ? replica.header().provisionIndex() : 0;
+      commandIndex = Math.max(commandIndex, Math.max(replica.commandIndex(), provisioned));
     }
-    return new DatanodeRequest.Highest(decision, replicas.isEmpty() ? 0 : replicas.lastKey());
+    return new DatanodeRequest.HighWaterMarks(commandIndex, replicas.isEmpty() ? 0 : replicas.lastKey());
   }
 
-  LocalReplica entry(long pid) {
+  LocalReplica getOrCreate(long pid) {
     return replicas.computeIfAbsent(pid, _ -> new LocalReplica(loop, pid));
   }
 
@@ -117,7 +117,7 @@ final class ReplicaTable {
   }
 
   /// The replica, if it is complete and of at least this generation.
-  LocalReplica holding(long pid, long generation) throws ClusterException {
+  LocalReplica requireComplete(long pid, long generation) throws ClusterException {
     var replica = replicas.get(pid);
     if (replica == null || !replica.holds(generation)) {
       throw new ClusterException(
@@ -129,14 +129,14 @@ final class ReplicaTable {
   }
 
   /// The live session of exactly this generation.
-  WriteSession session(long pid, long generation) throws ClusterException {
+  ReplicaWriteSession session(long pid, long generation) throws ClusterException {
     var replica = replicas.get(pid);
-    if (replica != null && replica.session != null && replica.session.isOf(generation)) {
+    if (replica != null && replica.session != null && replica.session.hasGeneration(generation)) {
       return replica.session;
-    } else if (replica != null && replica.decision() > generation) {
-      throw replica.superseded(replica.decision());
+    } else if (replica != null && replica.commandIndex() > generation) {
+      throw replica.supersededError(replica.commandIndex());
     }
-    var _ = holding(pid, 0);
+    var _ = requireComplete(pid, 0);
     throw new ClusterException(
         Code.NO_SESSION,
         "extent %d has no write session in generation %d on this datanode; open it again"
@@ -144,17 +144,17 @@ final class ReplicaTable {
   }
 
   /// The replicas of its family with a lower pid, by pid. A view.
-  NavigableMap<Long, LocalReplica> elders(LocalReplica replica) {
+  NavigableMap<Long, LocalReplica> olderRelatives(LocalReplica replica) {
     return family(replica).headMap(replica.pid, false);
   }
 
   /// The replica's parent, if it is still on the same disk.
   @Nullable LocalReplica parent(LocalReplica replica) {
-    return elders(replica).get(replica.header().lineage().parent());
+    return olderRelatives(replica).get(replica.header().lineage().parent());
   }
 
   /// Records a replica whose header is durable on `disk`.
-  void put(LocalReplica replica, ActiveDisk disk, ReplicaHeader header) {
+  void put(LocalReplica replica, AsyncDisk disk, ReplicaHeader header) {
     boolean arrives = !replica.isPresent() || !replica.disk().equals(disk);
     if (replica.isPresent()) {
       if (arrives) {
@@ -163,7 +163,7 @@ final class ReplicaTable {
       account(replica, -1);
     }
     if (arrives) {
-      replica.leastBlocks = 0;
+      replica.minBlocks = 0;
       replica.shrunk = true;
     }
     replica.place(disk, header);
@@ -179,7 +179,7 @@ final class ReplicaTable {
   }
 
   /// Replaces a header durably. Must run in the replica's queue.
-  CompletableFuture<Done> store(LocalReplica replica, ReplicaHeader header) {
+  CompletableFuture<Ack> storeHeader(LocalReplica replica, ReplicaHeader header) {
     var disk = replica.disk();
     return disk.applyDurably(store -> store.setHeader(replica.pid, header.encode()))
         .thenApply(done -> {
@@ -190,42 +190,42 @@ final class ReplicaTable {
 
   /// Durably deletes a replica, if present, and leaves a tombstone. Must run in the replica's
   /// queue.
-  CompletableFuture<Done> delete(LocalReplica replica, long decision) {
-    replica.fence(replica.superseded(decision));
+  CompletableFuture<Ack> delete(LocalReplica replica, long commandIndex) {
+    replica.fence(replica.supersededError(commandIndex));
     var deleted =
         replica.isPresent()
             ? replica.disk().applyDurably(store -> store.delete(replica.pid))
-            : Steps.done();
+            : AsyncSteps.done();
     return deleted.thenApply(done -> {
-      bury(replica, decision);
+      markDeleted(replica, commandIndex);
       return done;
     });
   }
 
   /// Records that a range of a replica may have changed.
-  void changed(LocalReplica replica, long offset, long lengthBytes) {
+  void onChanged(LocalReplica replica, long offset, long lengthBytes) {
     replica.touchedNanos = loop.nanos();
     recount(replica);
-    if (replica.changeLog != null) {
-      replica.changeLog.note(
+    if (replica.changeTracker != null) {
+      replica.changeTracker.recordChange(
           (int) (offset / geometry.blockBytes()),
           (int) Math.ceilDiv(offset + lengthBytes, geometry.blockBytes()));
     }
   }
 
   /// Records that a replica may have freed blocks, which stay reserved if it is thick.
-  void punched(LocalReplica replica) {
+  void onPunched(LocalReplica replica) {
     replica.shrunk = true;
-    setLeastBlocks(replica, 0);
+    setMinBlocks(replica, 0);
   }
 
   /// Schedules a recount of the replicas that may have shared blocks with this one.
-  void recountHeirs(LocalReplica replica) {
-    heirs(replica).forEach(uncounted::add);
+  void recountDependents(LocalReplica replica) {
+    dependents(replica).forEach(uncounted::add);
   }
 
   /// The younger replicas that may share blocks with this one directly: its children, and orphans.
-  Stream<LocalReplica> heirs(LocalReplica replica) {
+  Stream<LocalReplica> dependents(LocalReplica replica) {
     return family(replica).tailMap(replica.pid, false).values().stream()
         .filter(younger -> {
           var parent = parent(younger);
@@ -245,10 +245,10 @@ final class ReplicaTable {
     return uncounted.size();
   }
 
-  void setBlocks(LocalReplica replica, BlockCounts.Counted blocks) {
-    setLeastBlocks(replica, replica.shrunk ? 0 : blocks.held());
+  void setBlocks(LocalReplica replica, ReplicaBlockCounter.BlockUsage blocks) {
+    setMinBlocks(replica, replica.shrunk ? 0 : blocks.held());
     var before =
-        new BlockCounts.Counted(replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
+        new ReplicaBlockCounter.BlockUsage(replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
     if (replica.isPresent() && !blocks.equals(before)) {
       account(replica, -1);
       replica.heldBlocks = blocks.held();
@@ -259,40 +259,40 @@ final class ReplicaTable {
     }
   }
 
-  /// Drops tombstones and change trackers older than [#MEMORY].
-  void forget() {
-    long before = loop.nanos() - MEMORY.toNanos();
+  /// Drops tombstones and change trackers older than [#RETENTION].
+  void expireOld() {
+    long before = loop.nanos() - RETENTION.toNanos();
     for (var replica : List.copyOf(replicas.values())) {
-      if (replica.changeLog != null && replica.changeLog.usedNanos() - before < 0) {
-        replica.changeLog = null;
+      if (replica.changeTracker != null && replica.changeTracker.usedNanos() - before < 0) {
+        replica.changeTracker = null;
       }
-      if (!replica.isPresent() && replica.turns.isIdle() && replica.touchedNanos - before < 0) {
-        forgottenVersion = Math.max(forgottenVersion, replica.reportVersion);
-        forgottenDecision = Math.max(forgottenDecision, replica.decision());
+      if (!replica.isPresent() && replica.queue.isIdle() && replica.touchedNanos - before < 0) {
+        expiredVersion = Math.max(expiredVersion, replica.reportVersion);
+        expiredCommandIndex = Math.max(expiredCommandIndex, replica.commandIndex());
         replicas.remove(replica.pid);
       }
     }
   }
 
-  private void setLeastBlocks(LocalReplica replica, int blocks) {
+  private void setMinBlocks(LocalReplica replica, int blocks) {
     if (replica.isPresent()) {
       account(replica, -1);
-      replica.leastBlocks = blocks;
+      replica.minBlocks = blocks;
       account(replica, 1);
     }
   }
 
-  private void lose(ActiveDisk disk) {
+  private void onDiskFailed(AsyncDisk disk) {
     version++;
     var lost = present().stream().filter(replica -> replica.disk().equals(disk)).toList();
-    lost.reversed().forEach(replica -> bury(replica, 0));
-    var why =
+    lost.reversed().forEach(replica -> markDeleted(replica, 0));
+    var cause =
         new ClusterException(
             Code.FAILED, "disk %s has failed; use another replica".formatted(disk.name()));
-    lost.forEach(replica -> replica.fence(why));
+    lost.forEach(replica -> replica.fence(cause));
   }
 
-  private void bury(LocalReplica replica, long decision) {
+  private void markDeleted(LocalReplica replica, long commandIndex) {
     if (replica.isPresent()) {
       leaveFamily(replica);
       account(replica, -1);
@@ -300,14 +300,14 @@ final class ReplicaTable {
     }
     replica.heldBlocks = 0;
     replica.touchedNanos = loop.nanos();
-    replica.bury(decision);
+    replica.markDeleted(commandIndex);
   }
 
   /// Shared blocks count toward the parent or, if that was deleted, the nearest older relative.
   private void recount(LocalReplica replica) {
     uncounted.add(replica);
     var parent = parent(replica);
-    var nearest = elders(replica).lastEntry();
+    var nearest = olderRelatives(replica).lastEntry();
     if (nearest != null) {
       uncounted.add(parent == null ? nearest.getValue() : parent);
     }
@@ -316,9 +316,9 @@ final class ReplicaTable {
   private void leaveFamily(LocalReplica replica) {
     recount(replica);
     if (parent(replica) == null) {
-      elders(replica).values().stream().limit(BlockCounts.ELDERS).forEach(uncounted::add);
+      olderRelatives(replica).values().stream().limit(ReplicaBlockCounter.MAX_RELATIVES).forEach(uncounted::add);
     }
-    recountHeirs(replica);
+    recountDependents(replica);
     var family = family(replica);
     family.remove(replica.pid);
     if (family.isEmpty()) {
@@ -332,18 +332,18 @@ final class ReplicaTable {
   }
 
   private void account(LocalReplica replica, int sign) {
-    var sums = usage(replica.disk());
+    var totals = usage(replica.disk());
     long blocks = (long) sign * replica.heldBlocks;
-    sums.replicas += sign;
-    sums.blocks += blocks;
-    sums.thinBlocks += replica.header().thin() ? blocks : 0;
+    totals.replicas += sign;
+    totals.blocks += blocks;
+    totals.thinBlocks += replica.header().thin() ? blocks : 0;
     if (!replica.header().thin()) {
-      sums.thickReplicas += sign;
-      sums.thickBlocks += (long) sign * replica.leastBlocks;
+      totals.thickReplicas += sign;
+      totals.thickBlocks += (long) sign * replica.minBlocks;
     }
     if (replica.header().pinned()) {
-      sums.pinnedReplicas += sign;
-      sums.pinnedBlocks += blocks;
+      totals.pinnedReplicas += sign;
+      totals.pinnedBlocks += blocks;
     }
   }
 }

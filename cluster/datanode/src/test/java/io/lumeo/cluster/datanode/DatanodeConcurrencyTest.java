@@ -1,7 +1,7 @@
 package io.lumeo.cluster.datanode;
 
-import static io.lumeo.cluster.datanode.DatanodeRig.fill;
-import static io.lumeo.cluster.datanode.DatanodeRig.first;
+import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
+import static io.lumeo.cluster.datanode.DatanodeFixture.first;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /// The limits on concurrent reads and writes of a disk.
 class DatanodeConcurrencyTest {
-  private final DatanodeRig rig = new DatanodeRig();
-  private final DatanodeRig.Node node = rig.node("a");
+  private final DatanodeFixture rig = new DatanodeFixture();
+  private final DatanodeFixture.Node node = rig.node("a");
 
   @Test
   void noMoreReadsRunOnADiskThanReadThreadsAndWritesGoOn() {

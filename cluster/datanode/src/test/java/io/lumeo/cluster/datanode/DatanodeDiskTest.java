@@ -1,23 +1,23 @@
 package io.lumeo.cluster.datanode;
 
-import static io.lumeo.cluster.datanode.DatanodeRig.BLOCK;
-import static io.lumeo.cluster.datanode.DatanodeRig.EXTENT;
-import static io.lumeo.cluster.datanode.DatanodeRig.child;
-import static io.lumeo.cluster.datanode.DatanodeRig.disk;
-import static io.lumeo.cluster.datanode.DatanodeRig.fill;
-import static io.lumeo.cluster.datanode.DatanodeRig.first;
-import static io.lumeo.cluster.datanode.DatanodeRig.sync;
+import static io.lumeo.cluster.datanode.DatanodeFixture.BLOCK;
+import static io.lumeo.cluster.datanode.DatanodeFixture.EXTENT;
+import static io.lumeo.cluster.datanode.DatanodeFixture.child;
+import static io.lumeo.cluster.datanode.DatanodeFixture.disk;
+import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
+import static io.lumeo.cluster.datanode.DatanodeFixture.first;
+import static io.lumeo.cluster.datanode.DatanodeFixture.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest.Difference;
+import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
-import io.lumeo.cluster.protocol.DatanodeRequest.Preparation;
-import io.lumeo.cluster.protocol.DatanodeRequest.Prepare;
-import io.lumeo.cluster.protocol.DatanodeRequest.Provision;
-import io.lumeo.cluster.protocol.DatanodeRequest.Session;
-import io.lumeo.cluster.protocol.DatanodeRequest.SyncMode;
-import io.lumeo.cluster.protocol.DatanodeRequest.Zero;
+import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
+import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SeededTest;
@@ -33,12 +33,12 @@ import org.junit.jupiter.api.Test;
 class DatanodeDiskTest {
   private static final int[] FULL = IntStream.rangeClosed(1, 16).toArray();
 
-  private final DatanodeRig rig = new DatanodeRig();
+  private final DatanodeFixture rig = new DatanodeFixture();
 
   @Test
   void newReplicasAreSpreadAndChildrenStayWithTheirParents() throws IOException {
     var node = twoDisks(rig);
-    node.tell(new Prepare(LongStream.rangeClosed(1, 4).mapToObj(pid -> first(pid, 1)).toList()));
+    node.tell(new PrepareReplicas(LongStream.rangeClosed(1, 4).mapToObj(pid -> first(pid, 1)).toList()));
     node.write(child(5, 2, 2));
     node.write(child(6, 2, 2));
     assertThat(node.store(0).headers()).containsOnlyKeys(1L, 3L);
@@ -46,7 +46,7 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void aFailingDiskIsTakenOutAlone() {
+  void onlyTheFailingDiskGoesOffline() {
     var node = twoDisks(rig);
     node.write(first(1, 1), 1);
     node.write(first(2, 1), 2);
@@ -68,7 +68,7 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void aDiskThatHangsIsTakenOutAndHoldsNothingUp() {
+  void aHungDiskGoesOfflineAndBlocksNothing() {
     var node = twoDisks(rig);
     node.write(first(1, 1), 1);
     rig.pass(Duration.ofSeconds(1));
@@ -83,7 +83,7 @@ class DatanodeDiskTest {
 
   @SeededTest
   void noFlushSucceedsAfterOneHasFailed(Random random) {
-    var rig = new DatanodeRig(random);
+    var rig = new DatanodeFixture(random);
     var node = rig.node("a");
     node.write(first(1, 1));
     node.write(first(2, 1));
@@ -101,7 +101,7 @@ class DatanodeDiskTest {
     rig.node("b").write(first(1, 2), 2);
     node.store(0).cutPowerAfter(0);
     assertThat(node.refusal(fill(1, 1, 2, 0, 1, false))).isEqualTo(Code.FAILED);
-    node.finish(sync(1, 3, 1, SyncMode.FINAL, "b"));
+    node.finish(sync(1, 3, 1, ResyncMode.FINAL, "b"));
     node.crash();
     assertThat(node.blocks(1)).containsExactly(2);
     assertThat(node.store(0).headers()).isEmpty();
@@ -125,14 +125,14 @@ class DatanodeDiskTest {
     node.crash();
     assertThat(node.store(1).headers()).containsOnlyKeys(2L);
     assertThat(node.blocks(2)).containsExactly(9, 0, 3);
-    assertThat(node.call(new Difference(1, 1, 2, 2)).toBitSet()).hasToString("{0, 2}");
+    assertThat(node.call(new DiffExtents(1, 1, 2, 2)).toBitSet()).hasToString("{0, 2}");
   }
 
   @SeededTest(seeds = 10)
-  void aChildIsWholeOrMadeAgainAfterAPowerCutAtAnyStep(Random random) {
+  void aChildIsCompleteOrRecreatedAfterAPowerCut(Random random) {
     boolean finished = false;
     for (int step = 0; !finished; step++) {
-      var node = twoDisks(new DatanodeRig(random));
+      var node = twoDisks(new DatanodeFixture(random));
       node.write(first(1, 1), 1, 0, 3);
       node.store(0).fill();
       node.store(1).cutPowerAfter(step);
@@ -149,7 +149,7 @@ class DatanodeDiskTest {
     for (int disk = 0; disk < 2; disk++) {
       boolean finished = false;
       for (int step = 0; !finished; step++) {
-        var node = twoDisks(new DatanodeRig(random));
+        var node = twoDisks(new DatanodeFixture(random));
         node.write(first(1, 1), 1, 2);
         node.store(0).fill();
         node.store(disk).cutPowerAfter(step);
@@ -165,23 +165,23 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void aSyncGoesOnOnAnotherDiskWhenItsOwnIsFull() {
+  void aResyncContinuesOnAnotherDiskWhenFull() {
     var node = twoDisks(rig);
     rig.node("b").write(first(1, 1), 1, 2, 3);
     node.write(first(1, 1), 1);
     node.store(0).fill();
-    node.finish(sync(1, 2, 1, SyncMode.FINAL, "b"));
+    node.finish(sync(1, 2, 1, ResyncMode.FINAL, "b"));
     assertThat(node.blocks(1)).containsExactly(1, 2, 3);
   }
 
   @Test
-  void newDataLandsInThePerformanceTierAndSinksWithItsSharingWhenCold() {
+  void coldDataIsDemotedWithItsSharing() {
     var node = twoTiers(8);
     node.write(first(1, 1), 1, 2, 3);
     node.write(child(2, 2, 1), 9);
-    node.tell(new Zero(2, 2, 2, BLOCK, BLOCK, true));
+    node.tell(new WriteZeroes(2, 2, 2, BLOCK, BLOCK, true));
     assertThat(node.status().performance())
-        .isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 4 * BLOCK, 0, 0));
+        .isEqualTo(new DatanodeStatus.TierUsage(8 * EXTENT, 4 * BLOCK, 0, 0));
     rig.pass(Duration.ofMinutes(11));
     assertThat(node.store(0).usedBytes()).isZero();
     assertThat(node.store(1).usedBytes()).isEqualTo(4 * BLOCK);
@@ -190,7 +190,7 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void aNearlyFullPerformanceTierSinksTheColdestAtOnce() throws IOException {
+  void aNearlyFullTierDemotesTheColdestImmediately() throws IOException {
     var node = twoTiers(3);
     LongStream.rangeClosed(1, 3).forEach(pid -> node.write(first(pid, 1), FULL));
     rig.pass(Duration.ofSeconds(5));
@@ -198,25 +198,25 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void pinnedReplicasRiseAndNeverSink() {
+  void pinnedReplicasArePromotedAndNeverDemoted() {
     var node = twoTiers(8);
     node.write(first(1, 1), 1, 2);
-    node.write(new Preparation(2, 1, 0, 0, 0, false, true, Session.FRESH), 3);
+    node.write(new PrepareEntry(2, 1, 0, 0, 0, false, true, SessionMode.FRESH), 3);
     rig.pass(Duration.ofMinutes(11));
     assertThat(node.status().performance())
-        .isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 0, BLOCK, EXTENT));
-    node.write(new Preparation(3, 2, 0, 1, 1, false, true, Session.FRESH));
-    node.tell(new Provision(3, List.of(1L), true, true));
+        .isEqualTo(new DatanodeStatus.TierUsage(8 * EXTENT, 0, BLOCK, EXTENT));
+    node.write(new PrepareEntry(3, 2, 0, 1, 1, false, true, SessionMode.FRESH));
+    node.tell(new SetProvisioning(3, List.of(1L), true, true));
     rig.pass(Duration.ofSeconds(5));
     assertThat(node.store(1).usedBytes()).isZero();
     assertThat(node.blocks(3)).containsExactly(1, 2);
   }
 
-  private static DatanodeRig.Node twoDisks(DatanodeRig rig) {
+  private static DatanodeFixture.Node twoDisks(DatanodeFixture rig) {
     return rig.node("a", disk("one", false, 8), disk("two", false, 8));
   }
 
-  private DatanodeRig.Node twoTiers(int fastExtents) {
+  private DatanodeFixture.Node twoTiers(int fastExtents) {
     return rig.node("a", disk("fast", true, fastExtents), disk("large", false, 64));
   }
 }

@@ -1,27 +1,27 @@
 package io.lumeo.cluster.datanode;
 
-import static io.lumeo.cluster.datanode.DatanodeRig.BLOCK;
-import static io.lumeo.cluster.datanode.DatanodeRig.EXTENT;
-import static io.lumeo.cluster.datanode.DatanodeRig.child;
-import static io.lumeo.cluster.datanode.DatanodeRig.fill;
-import static io.lumeo.cluster.datanode.DatanodeRig.first;
-import static io.lumeo.cluster.datanode.DatanodeRig.next;
+import static io.lumeo.cluster.datanode.DatanodeFixture.BLOCK;
+import static io.lumeo.cluster.datanode.DatanodeFixture.EXTENT;
+import static io.lumeo.cluster.datanode.DatanodeFixture.child;
+import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
+import static io.lumeo.cluster.datanode.DatanodeFixture.first;
+import static io.lumeo.cluster.datanode.DatanodeFixture.next;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest.Allocation;
-import io.lumeo.cluster.protocol.DatanodeRequest.Difference;
-import io.lumeo.cluster.protocol.DatanodeRequest.Fetch;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
+import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
+import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
-import io.lumeo.cluster.protocol.DatanodeRequest.Position;
-import io.lumeo.cluster.protocol.DatanodeRequest.Prepare;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
+import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
-import io.lumeo.cluster.protocol.DatanodeRequest.Session;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
-import io.lumeo.cluster.protocol.DatanodeRequest.Zero;
+import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
@@ -36,12 +36,12 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the datanode's guarantees to gateways.
 class DatanodeSessionTest {
-  private final DatanodeRig rig = new DatanodeRig();
-  private final DatanodeRig.Node node = rig.node("a");
+  private final DatanodeFixture rig = new DatanodeFixture();
+  private final DatanodeFixture.Node node = rig.node("a");
 
   @SeededTest
   void changesThatAreLostLateAndRepeatedAreAppliedInOrderAndOnce(Random random) {
-    var rig = new DatanodeRig(random);
+    var rig = new DatanodeFixture(random);
     var node = rig.node("a");
     node.write(first(1, 1));
     var model = new byte[EXTENT];
@@ -50,7 +50,7 @@ class DatanodeSessionTest {
       int offset = random.nextInt(EXTENT);
       var data = new byte[random.nextInt(Math.min(3 * BLOCK, EXTENT - offset) + 1)];
       if (random.nextInt(4) == 0) {
-        changes.add(new Zero(1, 1, sequence, offset, data.length, random.nextBoolean()));
+        changes.add(new WriteZeroes(1, 1, sequence, offset, data.length, random.nextBoolean()));
       } else {
         random.nextBytes(data);
         changes.add(
@@ -75,8 +75,8 @@ class DatanodeSessionTest {
   }
 
   @SeededTest
-  void whatWasAnsweredAsDurableSurvivesAPowerCutAtAnyMoment(Random random) {
-    var rig = new DatanodeRig(random);
+  void flushedWritesSurviveAPowerCutAtAnyMoment(Random random) {
+    var rig = new DatanodeFixture(random);
     var node = rig.node("a");
     var durable = new int[3];
     for (int pid = 1; pid <= 2; pid++) {
@@ -103,7 +103,7 @@ class DatanodeSessionTest {
   }
 
   @Test
-  void aGapThatStaysOpenIsToldAndCanStillBeClosed() {
+  void aPersistentGapIsReportedAndCanBeClosed() {
     node.write(first(1, 1));
     assertThat(node.refusal(fill(1, 1, 2, 0, 2, false))).isEqualTo(Code.OUT_OF_ORDER);
     assertThat(node.refusal(new Flush(1, 1, 1))).isEqualTo(Code.OUT_OF_ORDER);
@@ -126,7 +126,7 @@ class DatanodeSessionTest {
   @Test
   void flushesOfManyExtentsAreShared() {
     var pids = LongStream.rangeClosed(1, 50).boxed().toList();
-    node.tell(new Prepare(pids.stream().map(pid -> first(pid, 1)).toList()));
+    node.tell(new PrepareReplicas(pids.stream().map(pid -> first(pid, 1)).toList()));
     assertThat(node.store().flushCount()).isLessThan(25);
     pids.forEach(pid -> node.tell(fill(pid, 1, 1, 0, 1, false)));
     long before = node.store().flushCount();
@@ -154,13 +154,13 @@ class DatanodeSessionTest {
     assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SPACE);
     assertThat(node.refusal(fill(1, 1, 3, 0, 3, false))).isEqualTo(Code.NO_SPACE);
     node.tell(new Flush(1, 1, 1));
-    assertThat(node.prepare(next(1, 2, Session.REPLAY)).position()).isEqualTo(new Position(1, 1));
+    assertThat(node.prepare(next(1, 2, SessionMode.REPLAY)).position()).isEqualTo(new SessionPosition(1, 1));
     node.tell(fill(1, 2, 1, 1, 2, false));
     assertThat(node.blocks(1)).containsExactly(1, 2);
   }
 
   @Test
-  void whatIsNotHereOrTooOldIsNotReadAsZeroes() {
+  void missingOrStaleReplicasAreNotReadAsZeroes() {
     node.write(first(1, 1), 1);
     assertThat(node.refusal(new Read(2, 1, DatanodeRequest.CLOSED, 0, 1)))
         .isEqualTo(Code.NOT_FOUND);
@@ -174,7 +174,7 @@ class DatanodeSessionTest {
     node.write(first(1, 1));
     assertThat(node.refusal(fill(1, 1, 1, 16, 1, false))).isEqualTo(Code.INVALID);
     assertThat(node.refusal(new Read(1, 1, 0, -1, 1))).isEqualTo(Code.INVALID);
-    assertThat(node.refusal(new Fetch(1, 1, 16, null))).isEqualTo(Code.INVALID);
+    assertThat(node.refusal(new FetchBlock(1, 1, 16, null))).isEqualTo(Code.INVALID);
     assertThat(node.refusal(new MasterRequest.Heartbeat(node.status()))).isEqualTo(Code.INVALID);
     assertThat(node.prepare(child(1, 1, 1)).failure()).isNull();
     assertThat(node.prepare(child(2, 1, 2)).failure()).isEqualTo(Code.INVALID);
@@ -185,15 +185,15 @@ class DatanodeSessionTest {
   void allocationAndDifferenceNameBlocks() {
     node.write(first(1, 1), 1, 0, 3, 4);
     node.write(child(2, 2, 1), 0, 2, 9);
-    node.tell(new Zero(2, 2, 3, 0, BLOCK, true));
-    assertThat(node.call(new Allocation(2, 2, 3)).toBitSet()).hasToString("{1, 2, 3}");
-    assertThat(node.call(new Difference(2, 2, 1, 1)).toBitSet()).hasToString("{0, 1, 2}");
+    node.tell(new WriteZeroes(2, 2, 3, 0, BLOCK, true));
+    assertThat(node.call(new GetAllocation(2, 2, 3)).toBitSet()).hasToString("{1, 2, 3}");
+    assertThat(node.call(new DiffExtents(2, 2, 1, 1)).toBitSet()).hasToString("{0, 1, 2}");
     assertThat(node.blocks(1)).containsExactly(1, 0, 3, 4);
   }
 
   @SeededTest(seeds = 5)
   void aCleanStopLosesNothing(Random random) {
-    var rig = new DatanodeRig(random);
+    var rig = new DatanodeFixture(random);
     var node = rig.node("a");
     node.write(first(1, 1));
     node.tell(fill(1, 1, 1, 0, 1, false));

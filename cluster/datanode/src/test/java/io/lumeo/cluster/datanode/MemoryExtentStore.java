@@ -1,7 +1,7 @@
 package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +21,7 @@ public final class MemoryExtentStore implements ExtentStore {
   /// Stands for a page whose checksum does not match.
   private static final byte[] DAMAGED = new byte[0];
 
-  private final Geometry geometry;
+  private final ExtentGeometry geometry;
   private final int pageBytes;
   private final TreeMap<Long, Extent> extents = new TreeMap<>();
   private final TreeMap<Long, Extent> durable = new TreeMap<>();
@@ -70,7 +70,7 @@ public final class MemoryExtentStore implements ExtentStore {
     void persist(@Nullable RandomGenerator tear);
   }
 
-  public MemoryExtentStore(Geometry geometry, long capacityBytes) {
+  public MemoryExtentStore(ExtentGeometry geometry, long capacityBytes) {
     this.geometry = geometry;
     this.pageBytes = Math.min(4096, geometry.blockBytes());
     this.firstCapacityBytes = capacityBytes;

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.datanode;
 
 /// A datanode's history marker, which survives its simulated restarts.
-public final class MemoryMarkerStore implements MarkerStore {
+public final class MemoryMarkerStore implements DatanodeMarkerStore {
   private long marker;
 
   public MemoryMarkerStore() {}

@@ -21,7 +21,7 @@ final class GaloisField {
 
   private GaloisField() {}
 
-  static int times(int a, int b) {
+  static int multiply(int a, int b) {
     return a == 0 || b == 0 ? 0 : POWERS[(LOGARITHMS[a] + LOGARITHMS[b]) % ORDER];
   }
 
@@ -44,8 +44,8 @@ final class GaloisField {
       }
       int scale = inverse(matrix[column][column]);
       for (int at = 0; at < size; at++) {
-        matrix[column][at] = times(scale, matrix[column][at]);
-        inverse[column][at] = times(scale, inverse[column][at]);
+        matrix[column][at] = multiply(scale, matrix[column][at]);
+        inverse[column][at] = multiply(scale, inverse[column][at]);
       }
       for (int row = 0; row < size; row++) {
         if (row != column) {
@@ -59,9 +59,9 @@ final class GaloisField {
   }
 
   /// Adds a multiple of `row` to `target`.
-  static void add(int[] sum, int factor, int[] row) {
-    for (int at = 0; at < sum.length; at++) {
-      sum[at] ^= times(factor, row[at]);
+  static void add(int[] target, int factor, int[] row) {
+    for (int at = 0; at < target.length; at++) {
+      target[at] ^= multiply(factor, row[at]);
     }
   }
 }

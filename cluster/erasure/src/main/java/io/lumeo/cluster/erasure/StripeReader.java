@@ -6,12 +6,12 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Replica;
-import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -34,14 +34,14 @@ import java.util.stream.IntStream;
 /// the event loop.
 public final class StripeReader {
   private final EventLoop loop;
-  private final Network network;
+  private final RpcTransport network;
   private final int blockBytes;
-  private final Timings timings;
+  private final ClusterTimeouts timings;
 
   /// When each datanode was last slow or unreachable. It is then tried last for a while.
   private final Map<String, Long> slowNanos = new HashMap<>();
 
-  public StripeReader(EventLoop loop, Network network, Geometry geometry, Timings timings) {
+  public StripeReader(EventLoop loop, RpcTransport network, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.loop = loop;
     this.network = network;
     this.blockBytes = geometry.blockBytes();
@@ -51,21 +51,21 @@ public final class StripeReader {
   /// Bytes of the extent that the stripe stands for. They come from the data fragments, and are
   /// decoded from any k only where one of those is missing, damaged or slow.
   public CompletableFuture<MemorySegment> read(Stripe stripe, long offset, int lengthBytes) {
-    var whole = MemorySegment.ofArray(new byte[lengthBytes]);
+    var result = MemorySegment.ofArray(new byte[lengthBytes]);
     var parts = new ArrayList<CompletableFuture<?>>();
     for (int done = 0; done < lengthBytes; ) {
       long block = (offset + done) / blockBytes;
       int within = (int) ((offset + done) % blockBytes);
-      var target = whole.asSlice(done, Math.min(lengthBytes - done, blockBytes - within));
+      var target = result.asSlice(done, Math.min(lengthBytes - done, blockBytes - within));
       var range =
-          new Gathering.Range(
+          new FragmentReader.Range(
               (int) (block % stripe.data()),
               block / stripe.data() * blockBytes + within,
               (int) target.byteSize());
-      parts.add(new Gathering(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
+      parts.add(new FragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
       done += range.lengthBytes();
     }
-    return all(parts).thenApply(_ -> whole);
+    return all(parts).thenApply(_ -> result);
   }
 
   /// Reconstructs a block of a fragment without reading it: from the original extent if that still
@@ -73,8 +73,8 @@ public final class StripeReader {
   public CompletableFuture<MemorySegment> compute(Stripe stripe, int fragment, int row) {
     var original = stripe.original();
     if (original == null) {
-      var range = new Gathering.Range(fragment, (long) row * blockBytes, blockBytes);
-      return new Gathering(this, stripe, range).decode();
+      var range = new FragmentReader.Range(fragment, (long) row * blockBytes, blockBytes);
+      return new FragmentReader(this, stripe, range).decode();
     }
     if (fragment < stripe.data()) {
       return originalBlock(stripe, original, row * stripe.data() + fragment);
@@ -84,24 +84,24 @@ public final class StripeReader {
 
   /// Reads a row from every replica of every fragment, and verifies the blocks against one another
   /// and the original extent, if any. Fails only if the original is unreadable.
-  public CompletableFuture<RowCheck> check(Stripe stripe, int row) {
-    return RowCheck.of(this, stripe, row);
+  public CompletableFuture<StripeRowCheck> check(Stripe stripe, int row) {
+    return StripeRowCheck.of(this, stripe, row);
   }
 
   EventLoop loop() {
     return loop;
   }
 
-  Timings timings() {
+  ClusterTimeouts timings() {
     return timings;
   }
 
-  void avoid(Replica replica) {
+  void avoid(ReplicaLocation replica) {
     slowNanos.put(replica.node(), loop.nanos());
   }
 
   /// Lower for a replica that is more likely to respond quickly.
-  int rank(Replica replica) {
+  int rank(ReplicaLocation replica) {
     var since = slowNanos.get(replica.node());
     boolean slow = since != null && loop.nanos() - since < timings.down().toNanos();
     return (replica.down() ? 2 : 0) + (slow ? 1 : 0);
@@ -109,7 +109,7 @@ public final class StripeReader {
 
   /// The data blocks of a row, by fragment.
   private CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
-      Stripe stripe, Slot original, int row) {
+      Stripe stripe, ExtentSlot original, int row) {
     var data = new TreeMap<Integer, MemorySegment>();
     var reads =
         IntStream.range(0, stripe.data())
@@ -123,7 +123,7 @@ public final class StripeReader {
   /// Reads a block of the original from every live replica with a valid checksum; at least one.
   /// Fails if a live replica does not respond, or if the only second copy is on a datanode that is
   /// down.
-  CompletableFuture<List<MemorySegment>> originalCopies(Stripe stripe, Slot original, int block) {
+  CompletableFuture<List<MemorySegment>> originalCopies(Stripe stripe, ExtentSlot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
     }
@@ -151,12 +151,12 @@ public final class StripeReader {
                     RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }
 
-  CompletableFuture<MemorySegment> fetchBlock(Slot extent, Replica replica, int block) {
+  CompletableFuture<MemorySegment> fetchBlock(ExtentSlot extent, ReplicaLocation replica, int block) {
     return fetch(extent, replica, (long) block * blockBytes, blockBytes);
   }
 
   CompletableFuture<MemorySegment> fetch(
-      Slot extent, Replica replica, long offset, int lengthBytes) {
+      ExtentSlot extent, ReplicaLocation replica, long offset, int lengthBytes) {
     var request =
         new DatanodeRequest.Read(
             extent.pid(), extent.generation(), DatanodeRequest.CLOSED, offset, lengthBytes);
@@ -174,11 +174,11 @@ public final class StripeReader {
   /// Computes a fragment on a worker thread; `known` must no longer change.
   CompletableFuture<MemorySegment> derive(
       Stripe stripe, SortedMap<Integer, MemorySegment> known, int fragment) {
-    return loop.blocking(() -> {
+    return loop.runBlocking(() -> {
       var bytes = MemorySegment.ofArray(new byte[(int) known.firstEntry().getValue().byteSize()]);
       var wanted = new TreeMap<Integer, MemorySegment>();
       wanted.put(fragment, bytes);
-      new ReedSolomon(stripe.data(), stripe.parity(), Engine.fastest()).compute(known, wanted);
+      new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.fastest()).compute(known, wanted);
       return bytes;
     });
   }
@@ -187,18 +187,18 @@ public final class StripeReader {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block) {
+  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, ExtentSlot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }
     var replicas = new ArrayList<>(original.current());
     Collections.rotate(replicas, block);
     replicas.sort(Comparator.comparingInt(this::rank));
-    return fromAny(original, replicas.iterator(), block, true);
+    return readFromAny(original, replicas.iterator(), block, true);
   }
 
-  private CompletableFuture<MemorySegment> fromAny(
-      Slot extent, Iterator<Replica> replicas, int block, boolean allDamaged) {
+  private CompletableFuture<MemorySegment> readFromAny(
+      ExtentSlot extent, Iterator<ReplicaLocation> replicas, int block, boolean allDamaged) {
     if (!replicas.hasNext()) {
       return ClusterException.failure(
           allDamaged ? Code.DAMAGED : Code.UNREACHABLE,
@@ -208,7 +208,7 @@ public final class StripeReader {
     return fetchBlock(extent, replicas.next(), block)
         .exceptionallyCompose(thrown -> {
           boolean damaged = ClusterException.of(thrown).code() == Code.DAMAGED;
-          return fromAny(extent, replicas, block, allDamaged && damaged);
+          return readFromAny(extent, replicas, block, allDamaged && damaged);
         });
   }
 }

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Replica;
-import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -42,15 +42,15 @@ class StripeReaderTest {
   private final StripeReader reader =
       new StripeReader(
           loop,
-          network.from("reader", new Peer(Peer.Role.ADMIN, "reader"), loop),
-          new Geometry(BLOCK, 8),
-          Timings.STANDARD);
+          network.from("reader", new PeerIdentity(PeerIdentity.Role.ADMIN, "reader"), loop),
+          new ExtentGeometry(BLOCK, 8),
+          ClusterTimeouts.STANDARD);
 
   private final byte[] content = new byte[BLOCKS * BLOCK];
   private final byte[][] disks = new byte[7][3 * BLOCK];
-  private final Map<Integer, CompletableFuture<DatanodeRequest.Data>> faults = new HashMap<>();
+  private final Map<Integer, CompletableFuture<DatanodeRequest.DataReply>> faults = new HashMap<>();
   private final List<Integer> asked = new ArrayList<>();
-  private final List<Slot> fragments = IntStream.range(0, 5).mapToObj(n -> slot(n, n)).toList();
+  private final List<ExtentSlot> fragments = IntStream.range(0, 5).mapToObj(n -> slot(n, n)).toList();
   private final Stripe unfinished = new Stripe(3, BLOCKS, fragments, slot(5, 5, 6));
   private final Stripe stripe = new Stripe(3, BLOCKS, fragments, null);
 
@@ -98,17 +98,17 @@ class StripeReaderTest {
   }
 
   @Test
-  void whatMayComeBackIsNotCalledDamage() {
+  void unreachableFragmentsAreNotReportedAsDamaged() {
     fail(0, Code.DAMAGED);
     fail(1, Code.UNREACHABLE);
-    assertThat(failure(reader.read(stripe.without(4), 0, 1))).isEqualTo(Code.UNREACHABLE);
+    assertThat(failure(reader.read(stripe.withoutFragment(4), 0, 1))).isEqualTo(Code.UNREACHABLE);
     assertThat(failure(reader.compute(stripe, 4, 0))).isEqualTo(Code.UNREACHABLE);
     fail(6, Code.UNREACHABLE);
     assertThat(failure(reader.compute(unfinished, 4, 0))).isEqualTo(Code.UNREACHABLE);
   }
 
   @Test
-  void aSilentDatanodeIsOvertakenAndThenLeftAlone() {
+  void anUnresponsiveDatanodeIsHedgedAndThenAvoided() {
     faults.put(0, new CompletableFuture<>());
 
     assertThat(read(0, content.length, Duration.ofMillis(300))).isEqualTo(content);
@@ -128,13 +128,13 @@ class StripeReaderTest {
       }
     }
     fail(4, Code.DAMAGED);
-    assertThat(check(stripe, 2).unread()).extracting(RowCheck.Unread::node).containsExactly("n4");
+    assertThat(check(stripe, 2).readFailures()).extracting(StripeRowCheck.ReadFailure::node).containsExactly("n4");
   }
 
   @Test
   void aCheckComparesTheReplicasOfTheOriginalWhicheverIsSlow() {
     faults.clear();
-    reader.avoid(new Replica("n5", "n5", "", false));
+    reader.avoid(new ReplicaLocation("n5", "n5", "", false));
     for (int node = 5; node <= 6; node++) {
       disks[node] = content.clone();
       for (int block = 0; block < BLOCKS; block++) {
@@ -152,18 +152,18 @@ class StripeReaderTest {
     assertThat(failure(reader.check(unfinished, 0))).isEqualTo(Code.UNREACHABLE);
 
     var replicas = new ArrayList<>(slot(5, 5, 6).current());
-    replicas.add(new Replica("n7", "n7", "", true));
-    var oneDown = new Stripe(3, BLOCKS, fragments, new Slot(5, 105, 1, true, replicas));
+    replicas.add(new ReplicaLocation("n7", "n7", "", true));
+    var oneDown = new Stripe(3, BLOCKS, fragments, new ExtentSlot(5, 105, 1, true, replicas));
     fail(5, Code.DAMAGED);
     assertThat(failure(reader.check(oneDown, 0))).isEqualTo(Code.UNREACHABLE);
     faults.clear();
     assertThat(check(oneDown, 0).consistent()).isTrue();
   }
 
-  private CompletableFuture<DatanodeRequest.Data> answer(int node, DatanodeRequest.Read read) {
+  private CompletableFuture<DatanodeRequest.DataReply> answer(int node, DatanodeRequest.Read read) {
     asked.add(node);
     var bytes = MemorySegment.ofArray(disks[node]).asSlice(read.offset(), read.lengthBytes());
-    return faults.getOrDefault(node, completedFuture(new DatanodeRequest.Data(bytes)));
+    return faults.getOrDefault(node, completedFuture(new DatanodeRequest.DataReply(bytes)));
   }
 
   private void fail(int node, Code code) {
@@ -174,7 +174,7 @@ class StripeReaderTest {
     return after(limit, reader.read(stripe, offset, lengthBytes)).resultNow().toArray(JAVA_BYTE);
   }
 
-  private RowCheck check(Stripe checked, int row) {
+  private StripeRowCheck check(Stripe checked, int row) {
     return after(AT_ONCE, reader.check(checked, row)).resultNow();
   }
 
@@ -187,9 +187,9 @@ class StripeReaderTest {
     return result;
   }
 
-  private static Slot slot(int index, int... nodes) {
+  private static ExtentSlot slot(int index, int... nodes) {
     var replicas =
-        Arrays.stream(nodes).mapToObj(n -> new Replica("n" + n, "n" + n, "", false)).toList();
-    return new Slot(index, 100 + index, 1, true, replicas);
+        Arrays.stream(nodes).mapToObj(n -> new ReplicaLocation("n" + n, "n" + n, "", false)).toList();
+    return new ExtentSlot(index, 100 + index, 1, true, replicas);
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.cluster.files;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
-import io.lumeo.cluster.files.LostSegments.Lost;
-import io.lumeo.cluster.files.NoteScan.Noted;
+import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
+import io.lumeo.cluster.files.SpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.files.RecoveredFile.State;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -13,7 +13,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public final class FileRecovery {
   /// @param directory the prefix for recovered files, ending with a slash
   /// @param inPlace whether to use a file's original path instead, unless a newer file is there
   /// @param dryRun whether to read and verify the files without storing them
-  public record Order(String directory, boolean inPlace, boolean dryRun) {}
+  public record Options(String directory, boolean inPlace, boolean dryRun) {}
 
   /// The outcome of a recovery.
   ///
@@ -53,26 +53,26 @@ public final class FileRecovery {
   }
 
   /// One version of a path, or one multipart upload.
-  private record Version(List<Noted> parts) {
-    FileName name() {
-      return parts.getFirst().note().name();
+  private record Version(List<LocatedHeader> parts) {
+    UploadTarget name() {
+      return parts.getFirst().header().name();
     }
 
-    boolean isInParts() {
+    boolean isMultipart() {
       return name().upload() != 0;
     }
 
     Instant at() {
-      return parts.stream().map(it -> it.note().at()).max(Comparator.naturalOrder()).orElseThrow();
+      return parts.stream().map(it -> it.header().at()).max(Comparator.naturalOrder()).orElseThrow();
     }
 
     long sizeBytes() {
-      return parts.stream().mapToLong(it -> it.note().fileBytes()).sum();
+      return parts.stream().mapToLong(it -> it.header().fileBytes()).sum();
     }
 
     String etag() {
-      var etags = parts.stream().map(it -> it.note().etag()).toList();
-      return isInParts() ? Etags.joined(etags) : etags.getFirst();
+      var etags = parts.stream().map(it -> it.header().etag()).toList();
+      return isMultipart() ? EtagCalculator.multipart(etags) : etags.getFirst();
     }
   }
 
@@ -82,39 +82,39 @@ public final class FileRecovery {
   }
 
   private final AdminClient admin;
-  private final ClusterFiles files;
-  private final Order order;
+  private final ClusterFileStore files;
+  private final Options options;
   private final RestoreReport report;
 
-  private FileRecovery(AdminClient admin, ClusterFiles files, Order order) throws IOException {
+  private FileRecovery(AdminClient admin, ClusterFileStore files, Options options) throws IOException {
     this.admin = admin;
     this.files = files;
-    this.order = order;
+    this.options = options;
     report = admin.call(new AdminRequest.Restore(List.of()));
   }
 
   /// Scans all candidate segments, which takes as long as downloading them.
   ///
   /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
-  public static Result run(AdminClient admin, Order order, ProgressMonitor progress) throws IOException {
-    try (var files = ClusterFiles.open(admin)) {
-      return new FileRecovery(admin, files, order).run(progress);
+  public static Result run(AdminClient admin, Options options, ProgressMonitor progress) throws IOException {
+    try (var files = ClusterFileStore.open(admin)) {
+      return new FileRecovery(admin, files, options).run(progress);
     }
   }
 
   private Result run(ProgressMonitor progress) throws IOException {
     var problems = new ArrayList<String>();
-    var all = LostSegments.find(admin, report, problems);
-    var scan = new NoteScan(files.geometry(), files::read);
+    var all = OrphanSegmentFinder.find(admin, report, problems);
+    var scan = new SpanHeaderScanner(files.geometry(), files::read);
     problems.addAll(scanAll(all, scan, progress));
-    var spans = new LostSpans(admin, files, all, scan);
-    var versions = versions(scan.notes());
+    var spans = new OrphanSpanReader(admin, files, all, scan);
+    var versions = versions(scan.headers());
     var done = new ArrayList<RecoveredFile>();
     var saved = new HashSet<String>();
-    for (var ofPath : latestFirstByPath(versions)) {
-      for (var version : ofPath) {
+    for (var pathVersions : latestFirstByPath(versions)) {
+      for (var version : pathVersions) {
         progress.report("recover the files", done.size(), versions.size());
-        done.add(recover(version, ofPath, spans));
+        done.add(recover(version, pathVersions, spans));
         if (done.getLast().state() != State.LOST) {
           saved.add(version.etag());
         }
@@ -122,16 +122,16 @@ public final class FileRecovery {
     }
     done.addAll(stillMissing(saved));
     done.sort(Comparator.comparing(RecoveredFile::path));
-    if (report.missingFiles().size() >= RestoreReport.MOST_FILES_TOLD) {
+    if (report.missingFiles().size() >= RestoreReport.MAX_MISSING_FILES) {
       problems.add("the restore report is truncated, so more files from the backup may be missing");
     }
     var segments = new TreeSet<>(report.heldSegments());
-    scan.notes().forEach(noted -> segments.add(noted.place().lost().id()));
+    scan.headers().forEach(located -> segments.add(located.location().orphan().id()));
     segments.addAll(spans.used());
     return new Result(done, List.copyOf(segments), problems);
   }
 
-  private static List<String> scanAll(List<Lost> all, NoteScan scan, ProgressMonitor progress)
+  private static List<String> scanAll(List<OrphanSegment> all, SpanHeaderScanner scan, ProgressMonitor progress)
       throws IOException {
     var problems = new ArrayList<String>();
     int done = 0;
@@ -147,18 +147,18 @@ public final class FileRecovery {
   }
 
   /// Keeps the latest of equal headers; the others belong to earlier write attempts.
-  private static List<Version> versions(Collection<Noted> notes) {
-    var uploads = new TreeMap<Key, TreeMap<Integer, Noted>>(Key.ORDER);
-    for (var noted : notes) {
-      var name = noted.note().name();
+  private static List<Version> versions(Collection<LocatedHeader> headers) {
+    var uploads = new TreeMap<Key, TreeMap<Integer, LocatedHeader>>(Key.ORDER);
+    for (var located : headers) {
+      var name = located.header().name();
       uploads
           .computeIfAbsent(
-              new Key(name.path(), name.upload(), name.upload() == 0 ? noted.note().etag() : ""),
+              new Key(name.path(), name.upload(), name.upload() == 0 ? located.header().etag() : ""),
               _ -> new TreeMap<>())
           .merge(
               Math.max(0, name.part()),
-              noted,
-              (one, other) -> one.note().at().isAfter(other.note().at()) ? one : other);
+              located,
+              (one, other) -> one.header().at().isAfter(other.header().at()) ? one : other);
     }
     return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
   }
@@ -167,7 +167,7 @@ public final class FileRecovery {
   private static Collection<List<Version>> latestFirstByPath(List<Version> versions) {
     return versions.stream()
         .sorted(
-            Comparator.comparing(Version::isInParts)
+            Comparator.comparing(Version::isMultipart)
                 .thenComparing(Version::at, Comparator.reverseOrder()))
         .collect(groupingBy(it -> it.name().path(), TreeMap::new, toList()))
         .values();
@@ -183,7 +183,7 @@ public final class FileRecovery {
       var file = files.head(path).orElse(null);
       if (file != null
           && !file.deleteMarker()
-          && isOfTheBackup(file)
+          && isFromBackup(file)
           && !saved.contains(file.etag())) {
         var problem = "no span header refers to its data; if it was deleted after the backup, delete"
             + " it again";
@@ -197,46 +197,46 @@ public final class FileRecovery {
   /// A later upload may have been refused, so earlier ones are kept too, and so is what it
   /// replaces.
   ///
-  /// @param ofPath all of its path, the latest first
-  private RecoveredFile recover(Version version, List<Version> ofPath, LostSpans spans)
+  /// @param pathVersions all of its path, the latest first
+  private RecoveredFile recover(Version version, List<Version> pathVersions, OrphanSpanReader spans)
       throws IOException {
     var path = version.name().path();
-    var there = files.head(path);
-    if (there.isPresent() && there.get().etag().equals(version.etag()) && isReadable(there.get())) {
-      return told(version, State.PRESENT, path, "");
+    var existing = files.head(path);
+    if (existing.isPresent() && existing.get().etag().equals(version.etag()) && isReadable(existing.get())) {
+      return result(version, State.PRESENT, path, "");
     }
-    boolean isLatest = !version.isInParts() && version.equals(ofPath.getFirst());
-    var target = isLatest ? order.directory() + path : aside(version);
+    boolean isLatest = !version.isMultipart() && version.equals(pathVersions.getFirst());
+    var target = isLatest ? options.directory() + path : alternatePath(version);
     try {
-      if (order.inPlace() && isLatest && mayReplace(version, there)) {
-        return replace(there, ofPath, spans);
+      if (options.inPlace() && isLatest && mayReplace(version, existing)) {
+        return replace(existing, pathVersions, spans);
       }
       if (files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
-        return told(version, State.PRESENT, target, "");
+        return result(version, State.PRESENT, target, "");
       }
-      store(version, spans, target, new Precondition.Absent());
-      return told(version, version.isInParts() ? State.JOINED : State.RECOVERED, target, "");
+      store(version, spans, target, new FilePrecondition.Absent());
+      return result(version, version.isMultipart() ? State.JOINED : State.RECOVERED, target, "");
     } catch (ClusterException e) {
       if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
         throw e;
       }
-      return told(version, State.LOST, "", String.valueOf(e.getMessage()));
+      return result(version, State.LOST, "", String.valueOf(e.getMessage()));
     }
   }
 
-  /// Puts the first of `ofPath` at its own path.
-  private RecoveredFile replace(Optional<FileVersion> there, List<Version> ofPath, LostSpans spans)
+  /// Puts the first of `pathVersions` at its own path.
+  private RecoveredFile replace(Optional<FileVersion> existing, List<Version> pathVersions, OrphanSpanReader spans)
       throws IOException {
-    var version = ofPath.getFirst();
+    var version = pathVersions.getFirst();
     var path = version.name().path();
     var others = new LinkedHashSet<String>();
-    ofPath.stream().skip(1).map(this::aside).forEach(others::add);
-    var old = there.filter(it -> !it.deleteMarker() && !it.etag().equals(version.etag()));
+    pathVersions.stream().skip(1).map(this::alternatePath).forEach(others::add);
+    var old = existing.filter(it -> !it.deleteMarker() && !it.etag().equals(version.etag()));
     if (old.isPresent()) {
-      others.add(keep(old.get()));
+      others.add(preserve(old.get()));
     }
-    store(version, spans, path, unchanged(there));
-    return told(
+    store(version, spans, path, unchanged(existing));
+    return result(
         version,
         others.isEmpty() ? State.RECOVERED : State.CONTESTED,
         path,
@@ -245,38 +245,38 @@ public final class FileRecovery {
 
   /// Copies the metadata of a file that is about to be replaced, and returns the new path. Skips a
   /// file whose data is lost, but not one that is temporarily unavailable.
-  private String keep(FileVersion old) throws IOException {
+  private String preserve(FileVersion old) throws IOException {
     if (isMissing(old)) {
       return "the backed-up version, which is missing";
     }
-    var target = earlier(old.etag(), old.path());
-    if (!order.dryRun()
+    var target = earlierVersionPath(old.etag(), old.path());
+    if (!options.dryRun()
         && files.head(target).filter(it -> it.etag().equals(old.etag())).isEmpty()) {
-      files.copy(old.id(), target, null, new Precondition.Absent());
+      files.copy(old.id(), target, null, new FilePrecondition.Absent());
     }
     return target;
   }
 
-  private String aside(Version version) {
+  private String alternatePath(Version version) {
     var name = version.name();
-    return version.isInParts()
-        ? "%supload-%d/%s".formatted(order.directory(), name.upload(), name.path())
-        : earlier(version.etag(), name.path());
+    return version.isMultipart()
+        ? "%supload-%d/%s".formatted(options.directory(), name.upload(), name.path())
+        : earlierVersionPath(version.etag(), name.path());
   }
 
-  private String earlier(String etag, String path) {
-    return "%searlier-%s/%s".formatted(order.directory(), etag, path);
+  private String earlierVersionPath(String etag, String path) {
+    return "%searlier-%s/%s".formatted(options.directory(), etag, path);
   }
 
-  private void store(Version version, LostSpans spans, String target, Precondition precondition)
+  private void store(Version version, OrphanSpanReader spans, String target, FilePrecondition precondition)
       throws IOException {
-    if (version.isInParts()
-        && version.parts().getLast().note().name().part() != version.parts().size()) {
+    if (version.isMultipart()
+        && version.parts().getLast().header().name().part() != version.parts().size()) {
       throw new ClusterException(Code.NOT_FOUND, "parts of its upload are missing");
     }
     var bytes = spans.read(version.parts());
-    try (var in = version.isInParts() ? bytes : Etags.expecting(version.etag(), bytes)) {
-      if (order.dryRun()) {
+    try (var in = version.isMultipart() ? bytes : EtagCalculator.verifying(version.etag(), bytes)) {
+      if (options.dryRun()) {
         in.transferTo(OutputStream.nullOutputStream());
       } else {
         files.put(target, in, version.sizeBytes(), version.name().metadata(), precondition);
@@ -290,39 +290,39 @@ public final class FileRecovery {
   }
 
   private boolean isMissing(FileVersion file) {
-    return report.missingFiles().contains(file.path()) && isOfTheBackup(file);
+    return report.missingFiles().contains(file.path()) && isFromBackup(file);
   }
 
-  private boolean isOfTheBackup(FileVersion file) {
+  private boolean isFromBackup(FileVersion file) {
     var restoredAt = report.finishedAt();
     return restoredAt == null || file.modifiedAt().isBefore(restoredAt);
   }
 
   /// A moved file may have lost its name before the backup, and no upload is later than the
   /// restore.
-  private boolean mayReplace(Version version, Optional<FileVersion> there) {
+  private boolean mayReplace(Version version, Optional<FileVersion> existing) {
     var restoredAt = report.finishedAt();
     if (version.name().isMoved() || restoredAt == null || version.at().isAfter(restoredAt)) {
-      return there.filter(it -> it.etag().equals(version.etag())).isPresent();
+      return existing.filter(it -> it.etag().equals(version.etag())).isPresent();
     }
-    return there.stream()
+    return existing.stream()
         .allMatch(it -> it.etag().equals(version.etag()) || it.modifiedAt().isBefore(version.at()));
   }
 
   /// Joined parts have another etag than their upload would have had.
   private static boolean isCopy(FileVersion file, Version version) {
     return file.sizeBytes() == version.sizeBytes()
-        && (version.isInParts() || file.etag().equals(version.etag()));
+        && (version.isMultipart() || file.etag().equals(version.etag()));
   }
 
-  private static Precondition unchanged(Optional<FileVersion> there) {
-    return there
+  private static FilePrecondition unchanged(Optional<FileVersion> existing) {
+    return existing
         .filter(file -> !file.deleteMarker())
-        .<Precondition>map(file -> new Precondition.HasEtag(file.etag()))
-        .orElseGet(Precondition.Absent::new);
+        .<FilePrecondition>map(file -> new FilePrecondition.HasEtag(file.etag()))
+        .orElseGet(FilePrecondition.Absent::new);
   }
 
-  private static RecoveredFile told(Version version, State state, String target, String problem) {
+  private static RecoveredFile result(Version version, State state, String target, String problem) {
     return new RecoveredFile(
         version.name().path(), version.sizeBytes(), version.at(), state, target, problem);
   }

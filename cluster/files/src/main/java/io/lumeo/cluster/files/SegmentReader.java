@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -24,72 +24,72 @@ import java.util.stream.Collectors;
 /// datanode rejects the read if its replica is older or incomplete, and all data is verified
 /// against the upload checksum.
 final class SegmentReader {
-  private static final String WRONG_BYTES = "data does not match the upload checksum";
+  private static final String UPLOAD_MISMATCH = "data does not match the upload checksum";
 
   /// Used when no datanode has a replica.
-  private static final String GONE =
+  private static final String DATA_LOST_HINT =
       ("the data is gone, possibly because the file was deleted or moved after the backup"
           + " that the masters were restored from; see %s")
           .formatted(RemedyAction.SHOW_RESTORE.of().command());
 
-  private final Surroundings around;
-  private final CodedReader coded;
+  private final FileClientContext context;
+  private final ErasureCodedSegmentReader erasureReader;
 
   /// When each datanode was last unreachable. It is then tried last for a while.
-  private final Map<String, Long> silentNanos = new HashMap<>();
+  private final Map<String, Long> unreachableNanos = new HashMap<>();
 
-  SegmentReader(Surroundings around) {
-    this.around = around;
-    this.coded = new CodedReader(around);
+  SegmentReader(FileClientContext context) {
+    this.context = context;
+    this.erasureReader = new ErasureCodedSegmentReader(context);
   }
 
   /// Reads verified data from the first intact replica. Fails with `DAMAGED` if all replicas are
   /// corrupt, and otherwise with `FAILED`, in which case the segment may have moved.
-  CompletableFuture<MemorySegment> read(Chunk chunk) {
+  CompletableFuture<MemorySegment> read(SpanChunk chunk) {
     var stripe = chunk.segment().stripe();
     return stripe == null
-        ? read(chunk, inOrder(chunk), new ArrayList<>(), true)
-        : coded.read(chunk, stripe);
+        ? read(chunk, readOrder(chunk), new ArrayList<>(), true)
+        : erasureReader.read(chunk, stripe);
   }
 
   /// Reads every replica or fragment.
-  CompletableFuture<List<Flaw>> check(Chunk chunk) {
+  CompletableFuture<List<FileDefect>> check(SpanChunk chunk) {
     var stripe = chunk.segment().stripe();
     if (stripe != null) {
-      return coded.check(chunk, stripe);
+      return erasureReader.check(chunk, stripe);
     }
-    var flaws = new ArrayList<Flaw>();
+    var defects = new ArrayList<FileDefect>();
     var replicas = chunk.segment().slot().current();
     int wanted = chunk.segment().redundancy().replicas();
     if (replicas.size() < wanted) {
-      flaws.add(
-          Flaw.of(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+      defects.add(
+          FileDefect.of(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
     }
     var reads = new ArrayList<CompletableFuture<Boolean>>();
     for (var replica : replicas) {
       reads.add(
-          Surroundings.recover(
+          FileClientContext.recover(
               read(chunk, replica).thenApply(_ -> false),
-              failure -> completedFuture(flaws.add(flaw(chunk, replica, failure)))));
+              failure -> completedFuture(defects.add(toDefect(chunk, replica, failure)))));
     }
-    return Surroundings.all(reads).thenApply(_ -> flaws);
+    return FileClientContext.all(reads).thenApply(_ -> defects);
   }
 
   private CompletableFuture<MemorySegment> read(
-      Chunk chunk, List<Replica> rest, List<Flaw> flaws, boolean gone) {
+      SpanChunk chunk, List<ReplicaLocation> rest, List<FileDefect> defects, boolean gone) {
     if (rest.isEmpty()) {
-      return failedFuture(unreadable(chunk, flaws, gone));
+      return failedFuture(unreadable(chunk, defects, gone));
     }
-    return Surroundings.recover(
+    return FileClientContext.recover(
         read(chunk, rest.getFirst()),
         failure -> {
-          flaws.add(flaw(chunk, rest.getFirst(), failure));
+          defects.add(toDefect(chunk, rest.getFirst(), failure));
           return read(
-              chunk, rest.subList(1, rest.size()), flaws, gone && failure.code() == Code.NOT_FOUND);
+              chunk, rest.subList(1, rest.size()), defects, gone && failure.code() == Code.NOT_FOUND);
         });
   }
 
-  private CompletableFuture<MemorySegment> read(Chunk chunk, Replica replica) {
+  private CompletableFuture<MemorySegment> read(SpanChunk chunk, ReplicaLocation replica) {
     var slot = chunk.segment().slot();
     var request =
         new DatanodeRequest.Read(
@@ -98,53 +98,53 @@ final class SegmentReader {
             DatanodeRequest.CLOSED,
             chunk.offset(),
             chunk.lengthBytes());
-    var patience = around.timings().replica().multipliedBy(replica.down() ? 1 : 3);
-    return Surroundings.recover(
-            around.network().call(replica.address(), request, patience),
+    var timeout = context.timings().replica().multipliedBy(replica.down() ? 1 : 3);
+    return FileClientContext.recover(
+            context.network().call(replica.address(), request, timeout),
             failure -> {
               if (failure.code() == Code.UNREACHABLE) {
-                silentNanos.put(replica.node(), around.loop().nanos());
+                unreachableNanos.put(replica.node(), context.loop().nanos());
               }
               return failedFuture(failure);
             })
         .thenCompose(data ->
             chunk.matches(data.bytes())
                 ? completedFuture(data.bytes())
-                : ClusterException.failure(Code.DAMAGED, WRONG_BYTES));
+                : ClusterException.failure(Code.DAMAGED, UPLOAD_MISMATCH));
   }
 
   /// Responsive replicas first, then local ones; ties rotate by extent.
-  private List<Replica> inOrder(Chunk chunk) {
-    long now = around.loop().nanos();
-    silentNanos.values().removeIf(since -> now - since > 2 * around.timings().down().toNanos());
+  private List<ReplicaLocation> readOrder(SpanChunk chunk) {
+    long now = context.loop().nanos();
+    unreachableNanos.values().removeIf(since -> now - since > 2 * context.timings().down().toNanos());
     var replicas = new ArrayList<>(chunk.segment().slot().current());
     Collections.rotate(replicas, (int) chunk.segment().slot().pid());
     replicas.sort(
-        Comparator.comparing(Replica::down)
-            .thenComparing(replica -> silentNanos.containsKey(replica.node()))
-            .thenComparing(replica -> !replica.host().equals(around.host())));
+        Comparator.comparing(ReplicaLocation::down)
+            .thenComparing(replica -> unreachableNanos.containsKey(replica.node()))
+            .thenComparing(replica -> !replica.host().equals(context.host())));
     return replicas;
   }
 
-  private static ClusterException unreadable(Chunk chunk, List<Flaw> flaws, boolean gone) {
-    boolean damaged = !flaws.isEmpty() && flaws.stream().allMatch(Flaw::damaged);
+  private static ClusterException unreadable(SpanChunk chunk, List<FileDefect> defects, boolean gone) {
+    boolean damaged = !defects.isEmpty() && defects.stream().allMatch(FileDefect::damaged);
     return new ClusterException(
         damaged ? Code.DAMAGED : Code.FAILED,
         "no replica of segment %d is readable at file offset %d (%s); %s"
             .formatted(
                 chunk.segment().id(),
                 chunk.position(),
-                flaws.stream()
-                    .map(flaw -> flaw.node() + ": " + flaw.problem())
+                defects.stream()
+                    .map(defect -> defect.node() + ": " + defect.problem())
                     .collect(Collectors.joining("; ")),
-                damaged ? "upload the file again" : gone ? GONE : "start one of these datanodes"));
+                damaged ? "upload the file again" : gone ? DATA_LOST_HINT : "start one of these datanodes"));
   }
 
-  private static Flaw flaw(Chunk chunk, Replica replica, ClusterException failure) {
-    if (WRONG_BYTES.equals(failure.getMessage())) {
-      return Flaw.ofSilentDamage(chunk, replica.node(), WRONG_BYTES);
+  private static FileDefect toDefect(SpanChunk chunk, ReplicaLocation replica, ClusterException failure) {
+    if (UPLOAD_MISMATCH.equals(failure.getMessage())) {
+      return FileDefect.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH);
     }
-    return Flaw.of(
+    return FileDefect.of(
         chunk,
         replica.node(),
         failure.code() == Code.DAMAGED,

@@ -8,13 +8,13 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -26,14 +26,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Appends the spans of concurrent uploads to segments of one [Redundancy]. It keeps one segment
+/// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one segment
 /// attached, allocates another when that is full or fails, and releases it when idle.
 final class SegmentWriter {
   /// How many segments a span is tried in.
-  private static final int ATTEMPTS = 4;
+  private static final int MAX_ATTEMPTS = 4;
 
   /// A segment whose volume is attached.
-  private static final class Held {
+  private static final class OpenSegment {
     final long id;
     final AttachedVolume volume;
     long endBytes;
@@ -49,7 +49,7 @@ final class SegmentWriter {
     /// Whether a span was stored since the last idle check.
     boolean used;
 
-    Held(long id, AttachedVolume volume, long endBytes) {
+    OpenSegment(long id, AttachedVolume volume, long endBytes) {
       this.id = id;
       this.volume = volume;
       this.endBytes = endBytes;
@@ -60,48 +60,48 @@ final class SegmentWriter {
   ///
   /// @param earlier must succeed before the span is committed
   /// @param whenWritten runs when the replicas have the span and the flush is requested
-  record Turn(CompletableFuture<?> earlier, Runnable whenWritten) {
-    static final Turn ALONE = new Turn(completedFuture(Done.DONE), () -> {});
+  record CommitOrder(CompletableFuture<?> earlier, Runnable whenWritten) {
+    static final CommitOrder UNORDERED = new CommitOrder(completedFuture(Ack.OK), () -> {});
   }
 
-  private final Surroundings around;
+  private final FileClientContext context;
   private final Gateway gateway;
-  private final Redundancy redundancy;
+  private final RedundancyPolicy redundancy;
 
   /// Until they are detached. A second attachment would share the epoch of the first, and so could
   /// write over spans that may yet be committed.
-  private final Map<Long, CompletableFuture<Done>> attached = new TreeMap<>();
+  private final Map<Long, CompletableFuture<Ack>> attached = new TreeMap<>();
 
-  private @Nullable Held current;
-  private CompletableFuture<Done> taking = completedFuture(Done.DONE);
+  private @Nullable OpenSegment current;
+  private CompletableFuture<Ack> allocation = completedFuture(Ack.OK);
   private long failedSegment;
   private long avoided;
 
-  SegmentWriter(Surroundings around, Gateway gateway, Redundancy redundancy) {
-    this.around = around;
+  SegmentWriter(FileClientContext context, Gateway gateway, RedundancyPolicy redundancy) {
+    this.context = context;
     this.gateway = gateway;
     this.redundancy = redundancy;
   }
 
   /// Writes and flushes a span, then commits the change that refers to it.
   ///
-  /// @param bytes on the heap, at most [Span#maxBytes]; must not be modified
+  /// @param bytes on the heap, at most [FileSpan#maxBytes]; must not be modified
   /// @param named the header to write if the span ends a file or part
-  CompletableFuture<FileRequest.Changed> store(
+  CompletableFuture<FileRequest.ChangeReply> store(
       MemorySegment bytes,
       List<Integer> checksums,
-      Turn turn,
-      @Nullable Note named,
-      Function<FileChange.Written, FileChange> change) {
-    return new Storing(bytes, checksums, turn, noteFor(bytes, checksums, named), change).begin();
+      CommitOrder order,
+      @Nullable SpanHeader named,
+      Function<FileChange.WrittenSpan, FileChange> change) {
+    return new SpanWrite(bytes, checksums, order, headerFor(bytes, checksums, named), change).begin();
   }
 
   /// Releases the segment so that another writer can append to it.
-  CompletableFuture<Done> release() {
+  CompletableFuture<Ack> release() {
     if (current != null) {
       retire(current);
     }
-    return Surroundings.all(List.copyOf(attached.values()));
+    return FileClientContext.all(List.copyOf(attached.values()));
   }
 
   /// Puts the next spans into another segment than this one.
@@ -113,123 +113,123 @@ final class SegmentWriter {
   }
 
   /// A full span omits the header if possible, so that it is block-aligned.
-  private @Nullable Note noteFor(
-      MemorySegment bytes, List<Integer> checksums, @Nullable Note named) {
-    int maxBytes = Span.maxBytes(around.geometry());
-    if (!Note.areKept(around.geometry())) {
+  private @Nullable SpanHeader headerFor(
+      MemorySegment bytes, List<Integer> checksums, @Nullable SpanHeader named) {
+    int maxBytes = FileSpan.maxBytes(context.geometry());
+    if (!SpanHeader.isEnabled(context.geometry())) {
       return null;
     } else if (named != null && named.sizeBytes() <= maxBytes) {
       return named;
     }
-    return bytes.byteSize() == maxBytes && !Note.isMimickedIn(bytes)
+    return bytes.byteSize() == maxBytes && !SpanHeader.containsMagic(bytes)
         ? null
-        : Note.nameless((int) bytes.byteSize(), checksums);
+        : SpanHeader.unnamed((int) bytes.byteSize(), checksums);
   }
 
   /// An in-progress write of one span.
-  private final class Storing {
+  private final class SpanWrite {
     private final MemorySegment bytes;
     private final List<Integer> checksums;
-    private final Turn turn;
-    private final Function<FileChange.Written, FileChange> change;
-    private final @Nullable Note note;
-    private final int noteBytes;
+    private final CommitOrder order;
+    private final Function<FileChange.WrittenSpan, FileChange> change;
+    private final @Nullable SpanHeader header;
+    private final int headerBytes;
     private int failures;
 
-    Storing(
+    SpanWrite(
         MemorySegment bytes,
         List<Integer> checksums,
-        Turn turn,
-        @Nullable Note note,
-        Function<FileChange.Written, FileChange> change) {
+        CommitOrder order,
+        @Nullable SpanHeader header,
+        Function<FileChange.WrittenSpan, FileChange> change) {
       this.bytes = bytes;
       this.checksums = checksums;
-      this.turn = turn;
+      this.order = order;
       this.change = change;
-      this.note = note;
-      noteBytes = note == null ? 0 : note.sizeBytes();
+      this.header = header;
+      headerBytes = header == null ? 0 : header.sizeBytes();
     }
 
-    CompletableFuture<FileRequest.Changed> begin() {
-      var held = current;
-      if (held == null) {
-        if (taking.isDone()) {
-          taking = take();
+    CompletableFuture<FileRequest.ChangeReply> begin() {
+      var open = current;
+      if (open == null) {
+        if (allocation.isDone()) {
+          allocation = allocateSegment();
         }
-        return around.either(taking, this::begin, this::again);
+        return context.handle(allocation, this::begin, this::retry);
       }
-      int offset = offsetIn(held);
-      if (offset + bytes.byteSize() > around.geometry().extentBytes()) {
-        retire(held);
+      int offset = offsetIn(open);
+      if (offset + bytes.byteSize() > context.geometry().extentBytes()) {
+        retire(open);
         return begin();
       }
-      held.endBytes = offset + bytes.byteSize();
-      held.pending++;
-      return Surroundings.andFinally(
-          around.either(
-              write(held, offset),
-              () -> turn.earlier().thenCompose(_ -> commit(held, offset)),
-              failure -> elsewhere(held, failure)),
-          () -> finished(held));
+      open.endBytes = offset + bytes.byteSize();
+      open.pending++;
+      return FileClientContext.andFinally(
+          context.handle(
+              write(open, offset),
+              () -> order.earlier().thenCompose(_ -> commit(open, offset)),
+              failure -> retryElsewhere(open, failure)),
+          () -> onSpanFinished(open));
     }
 
     /// The spans of large files begin at a block, so that datanodes write whole ones.
-    private int offsetIn(Held held) {
-      if (note != null) {
-        return (int) Math.ceilDiv(held.endBytes, Note.ALIGNMENT) * Note.ALIGNMENT + noteBytes;
+    private int offsetIn(OpenSegment open) {
+      if (header != null) {
+        return (int) Math.ceilDiv(open.endBytes, SpanHeader.ALIGNMENT) * SpanHeader.ALIGNMENT + headerBytes;
       }
       long unit =
-          bytes.byteSize() == Span.maxBytes(around.geometry()) ? around.geometry().blockBytes() : 1;
-      return Math.toIntExact(Math.ceilDiv(held.endBytes, unit) * unit);
+          bytes.byteSize() == FileSpan.maxBytes(context.geometry()) ? context.geometry().blockBytes() : 1;
+      return Math.toIntExact(Math.ceilDiv(open.endBytes, unit) * unit);
     }
 
-    private CompletableFuture<Done> write(Held held, int offset) {
+    private CompletableFuture<Ack> write(OpenSegment open, int offset) {
       boolean small = checksums.size() == 1;
-      var written = held.volume.write(offset - noteBytes, withNote(held, offset), small);
-      return around.within(
-          around.timings().lease().multipliedBy(20),
+      var written = open.volume.write(offset - headerBytes, withHeader(open, offset), small);
+      return context.withTimeout(
+          context.timings().lease().multipliedBy(20),
           "timed out writing to the datanodes; see %s"
               .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
-          small ? written : written.thenCompose(_ -> flush(held)));
+          small ? written : written.thenCompose(_ -> flush(open)));
     }
 
     /// In this order, or the flush would wait behind the next span's bytes.
-    private CompletableFuture<Done> flush(Held held) {
-      var flushed = held.volume.flush();
-      turn.whenWritten().run();
+    private CompletableFuture<Ack> flush(OpenSegment open) {
+      var flushed = open.volume.flush();
+      order.whenWritten().run();
       return flushed;
     }
 
-    private MemorySegment withNote(Held held, int offset) {
-      if (note == null) {
+    private MemorySegment withHeader(OpenSegment open, int offset) {
+      if (header == null) {
         return bytes;
       }
-      var encoded = note.encode(ReplicaLabel.key(Segment.volume(held.id)), offset - noteBytes);
-      var both = MemorySegment.ofArray(Arrays.copyOf(encoded, noteBytes + (int) bytes.byteSize()));
-      both.asSlice(noteBytes).copyFrom(bytes);
+      var encoded = header.encode(ReplicaLabel.key(FileSegment.volume(open.id)), offset - headerBytes);
+      var both = MemorySegment.ofArray(Arrays.copyOf(encoded, headerBytes + (int) bytes.byteSize()));
+      both.asSlice(headerBytes).copyFrom(bytes);
       return both;
     }
 
-    private CompletableFuture<FileRequest.Changed> commit(Held held, int offset) {
-      var span = new Span(held.id, offset, (int) bytes.byteSize(), checksums);
-      var written = new FileChange.Written(span, held.volume.lease().epoch());
-      return Surroundings.recover(
-          around.change(change.apply(written)),
+    private CompletableFuture<FileRequest.ChangeReply> commit(OpenSegment open, int offset) {
+      var span = new FileSpan(open.id, offset, (int) bytes.byteSize(), checksums);
+      var written = new FileChange.WrittenSpan(span, open.volume.lease().epoch());
+      return FileClientContext.recover(
+          context.change(change.apply(written)),
           failure ->
-              failure.code() == Code.LEASE_LOST ? elsewhere(held, failure) : failedFuture(failure));
+              failure.code() == Code.LEASE_LOST ? retryElsewhere(open, failure) : failedFuture(failure));
     }
 
-    private CompletableFuture<FileRequest.Changed> elsewhere(Held held, ClusterException failure) {
-      failedSegment = held.id;
-      held.failed = true;
-      retire(held);
-      return again(failure);
+    private CompletableFuture<FileRequest.ChangeReply> retryElsewhere(OpenSegment open, ClusterException failure) {
+      failedSegment = open.id;
+      open.failed = true;
+      retire(open);
+      return retry(failure);
     }
 
     /// Masters that do not answer have been waited for already.
-    private CompletableFuture<FileRequest.Changed> again(ClusterException failure) {
+    private CompletableFuture<FileRequest.ChangeReply> retry(ClusterException failure) {
       failures += failure.code() == Code.UNREACHABLE || failure.code() == Code.NOT_LEADER ? 2 : 1;
-      if (failures < ATTEMPTS) {
+      if (failures < MAX_ATTEMPTS) {
         return begin();
       }
       // To a caller NOT_FOUND would mean the file or the upload, and STALE its precondition.
@@ -239,76 +239,76 @@ final class SegmentWriter {
     }
   }
 
-  private CompletableFuture<Done> take() {
+  private CompletableFuture<Ack> allocateSegment() {
     var avoid = new ArrayList<>(attached.keySet());
     avoid.add(failedSegment);
     avoid.add(avoided);
-    return around
-        .ask(new FileRequest.TakeSegment(redundancy, avoid))
+    return context
+        .callMaster(new FileRequest.AllocateSegment(redundancy, avoid))
         .thenCompose(taken ->
             gateway
-                .attachAsync(Segment.volume(taken.segment()))
-                .thenCompose(volume -> hold(taken.segment(), volume)));
+                .attachAsync(FileSegment.volume(taken.segment()))
+                .thenCompose(volume -> openSegment(taken.segment(), volume)));
   }
 
   /// Fetches the segment's end under the lease, when no earlier writer can change it.
-  private CompletableFuture<Done> hold(long id, AttachedVolume volume) {
+  private CompletableFuture<Ack> openSegment(long id, AttachedVolume volume) {
     attached.put(id, new CompletableFuture<>());
-    var asked =
+    var reply =
         volume.isReadOnly()
-            ? ClusterException.<Segment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
-            : around.ask(new FileRequest.BeginAppending(id));
-    return Surroundings.recover(
-        asked.thenApply(segment -> {
-          current = new Held(id, volume, segment.endBytes());
+            ? ClusterException.<FileSegment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
+            : context.callMaster(new FileRequest.BeginAppend(id));
+    return FileClientContext.recover(
+        reply.thenApply(segment -> {
+          current = new OpenSegment(id, volume, segment.endBytes());
           retireWhenIdle(current);
-          return Done.DONE;
+          return Ack.OK;
         }),
         failure -> {
-          forget(id, volume.detach());
+          removeWhenDetached(id, volume.detach());
           return failedFuture(failure);
         });
   }
 
-  private void retireWhenIdle(Held held) {
-    held.used = false;
-    around
+  private void retireWhenIdle(OpenSegment open) {
+    open.used = false;
+    context
         .loop()
         .schedule(
-            around.timings().scan(),
+            context.timings().scan(),
             () -> {
-              if (held.pending == 0 && !held.used) {
-                retire(held);
-              } else if (!held.retired) {
-                retireWhenIdle(held);
+              if (open.pending == 0 && !open.used) {
+                retire(open);
+              } else if (!open.retired) {
+                retireWhenIdle(open);
               }
             });
   }
 
-  private void retire(Held held) {
-    if (!held.retired) {
-      held.retired = true;
+  private void retire(OpenSegment open) {
+    if (!open.retired) {
+      open.retired = true;
       current = null;
-      detachIfDone(held);
+      detachIfDone(open);
     }
   }
 
-  private void finished(Held held) {
-    held.pending--;
-    held.used = true;
-    detachIfDone(held);
+  private void onSpanFinished(OpenSegment open) {
+    open.pending--;
+    open.used = true;
+    detachIfDone(open);
   }
 
-  private void detachIfDone(Held held) {
-    if (held.retired && held.pending == 0) {
-      forget(held.id, held.failed ? held.volume.abandon() : held.volume.detach());
+  private void detachIfDone(OpenSegment open) {
+    if (open.retired && open.pending == 0) {
+      removeWhenDetached(open.id, open.failed ? open.volume.abandon() : open.volume.detach());
     }
   }
 
   /// If `detached` fails the lease has ended, which is all that was wanted.
-  private void forget(long id, CompletableFuture<Done> detached) {
-    around.background(
-        Surroundings.andFinally(
-            detached, () -> requireNonNull(attached.remove(id)).complete(Done.DONE)));
+  private void removeWhenDetached(long id, CompletableFuture<Ack> detached) {
+    context.ignoreResult(
+        FileClientContext.andFinally(
+            detached, () -> requireNonNull(attached.remove(id)).complete(Ack.OK)));
   }
 }

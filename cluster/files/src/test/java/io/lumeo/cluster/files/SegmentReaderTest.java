@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Replica;
-import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLoop;
@@ -23,24 +23,24 @@ import org.junit.jupiter.api.Test;
 class SegmentReaderTest {
   private static final MemorySegment GOOD = MemorySegment.ofArray(new byte[] {1, 2});
   private static final MemorySegment CORRUPT = MemorySegment.ofArray(new byte[] {1, 3});
-  private static final List<Replica> REPLICAS =
-      List.of(new Replica("a", "a", "host-a", false), new Replica("b", "b", "host-b", false));
+  private static final List<ReplicaLocation> REPLICAS =
+      List.of(new ReplicaLocation("a", "a", "host-a", false), new ReplicaLocation("b", "b", "host-b", false));
 
   private final SimulatedClock clock = new SimulatedClock();
   private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
   private final ScriptedNetwork network = new ScriptedNetwork();
   private final SegmentReader reader =
       new SegmentReader(
-          new Surroundings(
+          new FileClientContext(
               loop,
               network,
               new MasterClient(loop, network, List.of("master")),
               "host-a",
-              Geometry.STANDARD,
-              Timings.STANDARD));
-  private final Segment segment =
-      new Segment(1, 2, new Redundancy(2, null), new Slot(0, 1, 1, false, REPLICAS), null);
-  private final Chunk chunk = new Chunk(0, segment, 0, 2, Checksums.ofChunk(GOOD));
+              ExtentGeometry.STANDARD,
+              ClusterTimeouts.STANDARD));
+  private final FileSegment segment =
+      new FileSegment(1, 2, new RedundancyPolicy(2, null), new ExtentSlot(0, 1, 1, false, REPLICAS), null);
+  private final SpanChunk chunk = new SpanChunk(0, segment, 0, 2, SpanChecksums.ofChunk(GOOD));
 
   @Test
   void aChecksumMismatchFallsBackToTheNextReplica() {
@@ -75,12 +75,12 @@ class SegmentReaderTest {
     answer(GOOD);
     answer(CORRUPT);
     assertThat(check.resultNow())
-        .allMatch(Flaw::silent)
-        .extracting(Flaw::node)
+        .allMatch(FileDefect::silent)
+        .extracting(FileDefect::node)
         .containsExactly("b");
   }
 
   private void answer(MemorySegment bytes) {
-    network.next().answer(new DatanodeRequest.Data(bytes));
+    network.next().answer(new DatanodeRequest.DataReply(bytes));
   }
 }

@@ -2,9 +2,9 @@ package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -33,38 +33,38 @@ public final class AttachedVolume {
   /// The maximum payload of a message: 1 MiB with 256 KiB blocks.
   private static final int MESSAGE_BLOCKS = 4;
 
-  private final Surroundings around;
-  private final HeldLease lease;
-  private final VolumeTable table;
+  private final GatewayContext context;
+  private final GatewayLease lease;
+  private final VolumeSlotCache table;
   private final SortedMap<Integer, ExtentWriter> writers = new TreeMap<>();
   private final VolumeReader reader;
-  private final WriteAdmission admission;
+  private final WriteAdmissionController admission;
   private final boolean readOnly;
   private volatile long sizeBytes;
   private volatile String name;
   private boolean pinned;
   private int users;
-  private boolean leaving;
+  private boolean detaching;
 
   AttachedVolume(
-      Surroundings around,
-      WriteAdmission.Memory memory,
-      MasterRequest.Attachment granted,
-      Function<Lease, MasterRequest.Acquire> resumption) {
-    this.around = around;
-    this.lease = new HeldLease(around, granted, resumption);
-    this.table = new VolumeTable(around, lease);
-    this.reader = new VolumeReader(around, lease, table, writers);
-    this.admission = new WriteAdmission(around, memory, new Admitted());
+      GatewayContext context,
+      WriteAdmissionController.MemoryUsage memory,
+      MasterRequest.VolumeAttachment granted,
+      Function<VolumeLease, MasterRequest.AcquireLease> resumption) {
+    this.context = context;
+    this.lease = new GatewayLease(context, granted, resumption);
+    this.table = new VolumeSlotCache(context, lease);
+    this.reader = new VolumeReader(context, lease, table, writers);
+    this.admission = new WriteAdmissionController(context, memory, new AdmissionTarget());
     this.readOnly = granted.readOnly();
     this.name = granted.name();
     this.pinned = granted.pinned();
     lease.setWitness(this::witness);
-    around.loop().when(lease.ended(), this::abort, this::abort);
+    context.loop().onComplete(lease.ended(), this::abort, this::abort);
   }
 
   /// The volume's uuid, and the epoch with which this attachment began.
-  public Lease lease() {
+  public VolumeLease lease() {
     return lease.first();
   }
 
@@ -88,81 +88,81 @@ public final class AttachedVolume {
 
   /// Reads a range into a heap segment, which the caller must not modify.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
-    return within(offset, lengthBytes, () -> reader.read(offset, lengthBytes, MESSAGE_BLOCKS));
+    return runInRange(offset, lengthBytes, () -> reader.read(offset, lengthBytes, MESSAGE_BLOCKS));
   }
 
   /// Completes when every current replica has the bytes.
   ///
   /// @param data on the heap; it is kept, and must never change
   /// @param through whether it completes only when the bytes are durable
-  public CompletableFuture<Done> write(long offset, MemorySegment data, boolean through) {
+  public CompletableFuture<Ack> write(long offset, MemorySegment data, boolean through) {
     return change(
         offset,
         data.byteSize(),
         MESSAGE_BLOCKS,
         piece ->
-            new Change.Bytes(data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
+            new PendingWrite.Bytes(data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
   }
 
   /// Zeroes a range.
   ///
   /// @param punch whether to deallocate the blocks that lie entirely within the range
-  public CompletableFuture<Done> zero(long offset, long lengthBytes, boolean punch) {
-    int mostBlocks = punch ? around.geometry().extentBlocks() : 4 * MESSAGE_BLOCKS;
-    return change(offset, lengthBytes, mostBlocks, _ -> new Change.Zeroes(punch));
+  public CompletableFuture<Ack> zero(long offset, long lengthBytes, boolean punch) {
+    int maxBlocks = punch ? context.geometry().extentBlocks() : 4 * MESSAGE_BLOCKS;
+    return change(offset, lengthBytes, maxBlocks, _ -> new PendingWrite.Zeroes(punch));
   }
 
   /// Zeroes and deallocates the blocks entirely within a range, and leaves the rest unchanged. A
   /// datanode-level trim would not do, because its result depends on local block sharing.
-  public CompletableFuture<Done> trim(long offset, long lengthBytes) {
-    long block = around.geometry().blockBytes();
+  public CompletableFuture<Ack> trim(long offset, long lengthBytes) {
+    long block = context.geometry().blockBytes();
     long begin = Math.ceilDiv(offset, block) * block;
     long end = (offset + lengthBytes) / block * block;
     return end > begin ? zero(begin, end - begin, true) : zero(offset, 0, true);
   }
 
   /// Makes the completed changes of all clients durable.
-  public CompletableFuture<Done> flush() {
-    return within(0, 0, this::flushAll);
+  public CompletableFuture<Ack> flush() {
+    return runInRange(0, 0, this::flushAll);
   }
 
   /// Like [#flush], but skips extents whose replicas are all on datanodes with `wal_sync_mode:
   /// async`. The gateway retains their changes until its background flush, within four heartbeats,
   /// so they are lost only if it fails together with those datanodes.
-  public CompletableFuture<Done> flushUnlessAsync() {
-    return within(
+  public CompletableFuture<Ack> flushUnlessAsync() {
+    return runInRange(
         0,
         0,
         () ->
-            around.all(
+            context.all(
                 List.copyOf(writers.values()).stream()
-                    .filter(writer -> !around.datanodes().areAllAsync(writer.slot()))
+                    .filter(writer -> !context.datanodes().areAllAsync(writer.slot()))
                     .map(ExtentWriter::flush)
                     .toList()));
   }
 
   /// A [#write] that is as durable as [#flushUnlessAsync] makes it.
-  public CompletableFuture<Done> writeThroughUnlessAsync(long offset, MemorySegment data) {
+  public CompletableFuture<Ack> writeThroughUnlessAsync(long offset, MemorySegment data) {
     return change(
         offset,
         data.byteSize(),
         MESSAGE_BLOCKS,
         piece ->
-            new Change.Bytes(
+            new PendingWrite.Bytes(
                 data.asSlice(piece.skippedBytes(), piece.lengthBytes()),
-                !around.datanodes().areAllAsync(table.slot(piece.slot()))));
+                !context.datanodes().areAllAsync(table.slot(piece.slot()))));
   }
 
   /// The blocks that hold data, of the extent in this slot.
   public CompletableFuture<BitSet> mappedBlocks(int slot) {
-    return within(slot * around.geometry().extentBytes(), 1, () -> reader.mapped(slot));
+    return runInRange(slot * context.geometry().extentBytes(), 1, () -> reader.mapped(slot));
   }
 
   /// The blocks of a slot that may differ from those of `base`. Both are snapshots, attached by the
   /// same gateway.
   public CompletableFuture<BitSet> changedBlocks(int slot, AttachedVolume base) {
-    long offset = slot * around.geometry().extentBytes();
-    return within(
+    long offset = slot * context.geometry().extentBytes();
+    return runInRange(
         offset,
         1,
         () -> {
@@ -179,48 +179,48 @@ public final class AttachedVolume {
   }
 
   /// Ends one attachment. The last one flushes the volume and releases its lease.
-  public CompletableFuture<Done> detach() {
-    return around.onLoop(() -> --users == 0 ? leave() : Surroundings.done());
+  public CompletableFuture<Ack> detach() {
+    return context.onLoop(() -> --users == 0 ? drainAndRelease() : GatewayContext.done());
   }
 
   /// Ends all attachments and releases the lease without flushing, so unflushed changes may be
   /// lost. Unlike [#detach], does not wait for unresponsive datanodes.
-  public CompletableFuture<Done> abandon() {
-    return around.onLoop(this::giveBack);
+  public CompletableFuture<Ack> abandon() {
+    return context.onLoop(this::releaseLease);
   }
 
-  Geometry geometry() {
-    return around.geometry();
+  ExtentGeometry geometry() {
+    return context.geometry();
   }
 
-  HeldLease held() {
+  GatewayLease heldLease() {
     return lease;
   }
 
-  void use() {
+  void retain() {
     users++;
   }
 
-  boolean isLeaving() {
-    return leaving || hasEnded();
+  boolean isDetaching() {
+    return detaching || hasEnded();
   }
 
   /// Applies volume metadata from the masters. A new size takes effect once the new slots are
   /// loaded.
-  CompletableFuture<Done> update(MasterRequest.Attachment news) {
-    name = news.name();
-    pinned = news.pinned();
-    return around.then(
-        table.load(news.sizeBytes()),
+  CompletableFuture<Ack> update(MasterRequest.VolumeAttachment attachment) {
+    name = attachment.name();
+    pinned = attachment.pinned();
+    return context.then(
+        table.load(attachment.sizeBytes()),
         _ -> {
-          sizeBytes = Math.max(sizeBytes, news.sizeBytes());
-          return Surroundings.done();
+          sizeBytes = Math.max(sizeBytes, attachment.sizeBytes());
+          return GatewayContext.done();
         });
   }
 
-  CompletableFuture<Done> drain(List<Long> pids) {
+  CompletableFuture<Ack> drain(List<Long> pids) {
     var wanted = new HashSet<>(pids);
-    return around.all(
+    return context.all(
         List.copyOf(writers.values()).stream()
             .filter(writer -> wanted.isEmpty() || wanted.contains(writer.slot().pid()))
             .map(ExtentWriter::drain)
@@ -228,13 +228,13 @@ public final class AttachedVolume {
   }
 
   /// Flushes, closes the extents and releases the lease.
-  CompletableFuture<Done> leave() {
-    leaving = true;
-    return around.then(drain(List.of()), _ -> giveBack());
+  CompletableFuture<Ack> drainAndRelease() {
+    detaching = true;
+    return context.then(drain(List.of()), _ -> releaseLease());
   }
 
-  private CompletableFuture<Done> giveBack() {
-    lease.giveUp(
+  private CompletableFuture<Ack> releaseLease() {
+    lease.release(
         new ClusterException(
             Code.LEASE_LOST, "volume %s is detached; reconnect".formatted(name)));
     return lease.released();
@@ -242,10 +242,10 @@ public final class AttachedVolume {
 
   /// Closes idle extents, except the last, which is the lease witness. Closes none while the
   /// masters are unavailable, because it could not be reopened.
-  void beat() {
+  void onHeartbeat() {
     writers.values().removeIf(ExtentWriter::isClosed);
     var all = List.copyOf(writers.values());
-    all.forEach(ExtentWriter::beat);
+    all.forEach(ExtentWriter::onHeartbeat);
     long open = all.stream().filter(ExtentWriter::staysOpen).count();
     for (var writer : all) {
       if (open > 1 && writer.staysOpen() && writer.isIdle() && lease.isValid()) {
@@ -253,12 +253,12 @@ public final class AttachedVolume {
         open--;
       }
     }
-    lease.askWitness();
+    lease.checkWitness();
   }
 
-  private <T> CompletableFuture<T> within(
+  private <T> CompletableFuture<T> runInRange(
       long offset, long lengthBytes, Supplier<CompletableFuture<T>> work) {
-    return around.onLoop(() -> {
+    return context.onLoop(() -> {
       if (hasEnded()) {
         return CompletableFuture.failedFuture(lease.ended().resultNow());
       }
@@ -272,9 +272,9 @@ public final class AttachedVolume {
     });
   }
 
-  private CompletableFuture<Done> change(
-      long offset, long lengthBytes, int mostBlocks, Function<Piece, Change.Content> content) {
-    return within(
+  private CompletableFuture<Ack> change(
+      long offset, long lengthBytes, int maxBlocks, Function<ExtentRange, PendingWrite.Payload> content) {
+    return runInRange(
         offset,
         lengthBytes,
         () -> {
@@ -282,55 +282,55 @@ public final class AttachedVolume {
             return ClusterException.failure(
                 Code.REFUSED, "%s is a read-only snapshot; clone it to write".formatted(name));
           }
-          var parts = new ArrayList<CompletableFuture<Done>>(1);
-          for (var piece : Piece.cut(around.geometry(), offset, lengthBytes, mostBlocks)) {
-            parts.add(submit(new Change(piece, content.apply(piece))));
+          var parts = new ArrayList<CompletableFuture<Ack>>(1);
+          for (var piece : ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks)) {
+            parts.add(submit(new PendingWrite(piece, content.apply(piece))));
           }
-          return parts.size() == 1 ? parts.getFirst() : around.all(parts);
+          return parts.size() == 1 ? parts.getFirst() : context.all(parts);
         });
   }
 
-  private CompletableFuture<Done> submit(Change change) {
+  private CompletableFuture<Ack> submit(PendingWrite change) {
     int index = change.piece.slot();
     if (change.punches() && table.slot(index).generation() == 0) {
       return lease.confirm(); // it is a hole already, unless a successor has written it
     }
     admission.add(change);
-    return change.answered;
+    return change.acknowledged;
   }
 
-  private CompletableFuture<Done> flushAll() {
-    return around.all(writers.values().stream().map(ExtentWriter::flush).toList());
+  private CompletableFuture<Ack> flushAll() {
+    return context.all(writers.values().stream().map(ExtentWriter::flush).toList());
   }
 
   private ExtentWriter writer(int index) {
-    return writers.computeIfAbsent(index, _ -> new ExtentWriter(around, lease, table, index));
+    return writers.computeIfAbsent(index, _ -> new ExtentWriter(context, lease, table, index));
   }
 
   /// Picks a random session, so that one with an unavailable replica is not always chosen.
-  private @Nullable WriteSession witness() {
+  private @Nullable GatewayWriteSession witness() {
     var sessions =
         writers.values().stream().map(ExtentWriter::liveSession).filter(Objects::nonNull).toList();
     return sessions.isEmpty()
         ? null
-        : sessions.get(around.loop().random().nextInt(sessions.size()));
+        : sessions.get(context.loop().random().nextInt(sessions.size()));
   }
 
-  private void abort(ClusterException why) {
-    admission.abort(why);
-    List.copyOf(writers.values()).forEach(writer -> writer.abort(why));
+  private void abort(ClusterException cause) {
+    admission.abort(cause);
+    List.copyOf(writers.values()).forEach(writer -> writer.abort(cause));
   }
 
-  private final class Admitted implements WriteAdmission.Volume {
+  private final class AdmissionTarget implements WriteAdmissionController.Target {
     @Override
-    public boolean isThrottled(Change change) {
+    public boolean isThrottled(PendingWrite change) {
       return !pinned
           && !change.punches()
-          && around.datanodes().throttles(table.slot(change.piece.slot()));
+          && context.datanodes().isThrottled(table.slot(change.piece.slot()));
     }
 
     @Override
-    public void submit(Change change) {
+    public void submit(PendingWrite change) {
       writer(change.piece.slot()).submit(change);
     }
 

@@ -3,11 +3,11 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Replica;
-import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// CLOSED ─write─► OPENING ─► OPEN ─drained─► CLOSING ─► CLOSED
 ///                    ▲─────────┘ a replica failed, restarted or lags
 /// ```
-final class ExtentWriter implements WriteSession.Listener {
+final class ExtentWriter implements GatewayWriteSession.Listener {
   private static final System.Logger LOG = System.getLogger(ExtentWriter.class.getName());
 
   /// The numbers of heartbeats before a background flush and before the extent counts as idle.
@@ -33,7 +33,7 @@ final class ExtentWriter implements WriteSession.Listener {
   private static final int IDLE_BEATS = 10;
 
   /// The maximum number of consecutive sessions that may reject a change that cannot be undone.
-  private static final int REFUSALS = 30;
+  private static final int MAX_REJECTIONS = 30;
 
   private enum Phase {
     CLOSED,
@@ -42,69 +42,69 @@ final class ExtentWriter implements WriteSession.Listener {
     CLOSING
   }
 
-  private final Surroundings around;
-  private final HeldLease lease;
-  private final VolumeTable table;
+  private final GatewayContext context;
+  private final GatewayLease lease;
+  private final VolumeSlotCache table;
   private final int index;
 
   /// Changes that no replica has been sent yet.
-  private final ArrayDeque<Change> held = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> queued = new ArrayDeque<>();
 
   private Phase phase = Phase.CLOSED;
-  private @Nullable WriteSession session;
-  private @Nullable CompletableFuture<Done> drained;
-  private CompletableFuture<Done> readable = Surroundings.done();
-  private int fruitlessSessions;
+  private @Nullable GatewayWriteSession session;
+  private @Nullable CompletableFuture<Ack> drained;
+  private CompletableFuture<Ack> readable = GatewayContext.done();
+  private int sessionsWithoutProgress;
   private int refusals;
   private int dirtyBeats;
   private int idleBeats;
 
   /// The number of heartbeats until another relocation may be requested.
-  private int roomBeats;
+  private int relocationCooldownBeats;
 
-  ExtentWriter(Surroundings around, HeldLease lease, VolumeTable table, int index) {
-    this.around = around;
+  ExtentWriter(GatewayContext context, GatewayLease lease, VolumeSlotCache table, int index) {
+    this.context = context;
     this.lease = lease;
     this.table = table;
     this.index = index;
   }
 
-  void submit(Change change) {
+  void submit(PendingWrite change) {
     idleBeats = 0;
-    held.add(change);
+    queued.add(change);
     proceed();
   }
 
-  CompletableFuture<Done> flush() {
+  CompletableFuture<Ack> flush() {
     dirtyBeats = 0;
-    return session == null ? Surroundings.done() : session.flush();
+    return session == null ? GatewayContext.done() : session.flush();
   }
 
   /// Flushes and closes the extent. An extent not known to be open counts as closed: the master may
   /// be delaying its `OpenSlot`, and otherwise repeats the request.
-  CompletableFuture<Done> drain() {
+  CompletableFuture<Ack> drain() {
     if (session == null && phase != Phase.CLOSING) {
-      return Surroundings.done();
+      return GatewayContext.done();
     }
-    var result = drained == null ? new CompletableFuture<Done>() : drained;
+    var result = drained == null ? new CompletableFuture<Ack>() : drained;
     drained = result;
     proceed();
     return result;
   }
 
   /// Completes when the in-flight changes that overlap the range are applied or have failed.
-  CompletableFuture<Done> settled(Piece piece) {
+  CompletableFuture<Ack> awaitOverlapping(ExtentRange piece) {
     var change = session == null ? null : session.overlapping(piece);
-    return change == null ? Surroundings.done() : change.settled;
+    return change == null ? GatewayContext.done() : change.resolved;
   }
 
   /// Completes when no replay is running. A replay temporarily reverts replicas to older data.
-  CompletableFuture<Done> readable() {
+  CompletableFuture<Ack> readable() {
     return readable;
   }
 
   /// The slot being written, which may be older than the table's.
-  Slot slot() {
+  ExtentSlot slot() {
     return session == null ? table.slot(index) : session.slot();
   }
 
@@ -114,7 +114,7 @@ final class ExtentWriter implements WriteSession.Listener {
   }
 
   /// The session, if the extent is open and the gateway has not asked to close it.
-  @Nullable WriteSession liveSession() {
+  @Nullable GatewayWriteSession liveSession() {
     return phase == Phase.OPEN ? session : null;
   }
 
@@ -130,11 +130,11 @@ final class ExtentWriter implements WriteSession.Listener {
     return idleBeats >= IDLE_BEATS;
   }
 
-  void beat() {
+  void onHeartbeat() {
     idleBeats++;
-    roomBeats = Math.max(0, roomBeats - 1);
+    relocationCooldownBeats = Math.max(0, relocationCooldownBeats - 1);
     if (session != null) {
-      session.beat();
+      session.onHeartbeat();
       dirtyBeats = session.isClean() ? 0 : dirtyBeats + 1;
       if (dirtyBeats >= FLUSH_BEATS) {
         var _ = flush();
@@ -143,61 +143,61 @@ final class ExtentWriter implements WriteSession.Listener {
   }
 
   /// Fails all pending operations because the lease has ended.
-  void abort(ClusterException why) {
+  void abort(ClusterException cause) {
     var changes = new ArrayList<>(session == null ? List.of() : session.handOver(List.of()));
-    changes.addAll(held);
-    held.clear();
+    changes.addAll(queued);
+    queued.clear();
     session = null;
     phase = Phase.CLOSED;
-    changes.forEach(change -> change.fail(why));
-    readable.completeExceptionally(why);
+    changes.forEach(change -> change.fail(cause));
+    readable.completeExceptionally(cause);
     if (drained != null) {
-      drained.completeExceptionally(why);
+      drained.completeExceptionally(cause);
     }
   }
 
   @Override
-  public void progressed() {
+  public void onProgress() {
     if (session != null && !session.isReplaying()) {
-      fruitlessSessions = session.applied() > 0 ? 0 : fruitlessSessions;
+      sessionsWithoutProgress = session.applied() > 0 ? 0 : sessionsWithoutProgress;
       refusals = 0;
-      readable.complete(Done.DONE);
+      readable.complete(Ack.OK);
     }
     proceed();
   }
 
   @Override
-  public void broke(List<String> failed) {
+  public void onBroken(List<String> failed) {
     if (!failed.isEmpty()) {
       LOG.log(Level.WARNING, "{0}: extent {1} continues without {2}", lease, pid(), failed);
     }
-    reopen(failed, fruitlessSessions++);
+    reopen(failed, sessionsWithoutProgress++);
   }
 
   /// A change may fail only if it was not acknowledged and the replicas stay equal. Otherwise it is
   /// retried, and finally the extent is left to the masters to recover.
   @Override
-  public void refused(Change change, ClusterException why) {
+  public void onRejected(PendingWrite change, ClusterException cause) {
     boolean alone = slot().current().size() == 1;
-    if (mayFindRoom(why)) {
+    if (canRelocate(cause)) {
       phase = Phase.OPENING;
-      makeRoom(0);
-    } else if (!change.settled.isDone() && (alone || !change.mayBeApplied)) {
+      relocate(0);
+    } else if (!change.resolved.isDone() && (alone || !change.mayBeApplied)) {
       reopen(List.of(), 0);
-      change.fail(why);
-    } else if (++refusals < REFUSALS) {
+      change.fail(cause);
+    } else if (++refusals < MAX_REJECTIONS) {
       reopen(List.of(), refusals);
     } else {
-      lease.giveUp(why);
+      lease.release(cause);
     }
   }
 
   private void proceed() {
-    if (phase == Phase.CLOSED && !held.isEmpty()) {
+    if (phase == Phase.CLOSED && !queued.isEmpty()) {
       reopen(List.of(), 0);
     } else if (phase == Phase.OPEN && session != null) {
-      while (drained == null && !held.isEmpty()) {
-        session.send(held.remove());
+      while (drained == null && !queued.isEmpty()) {
+        session.send(queued.remove());
       }
       if (drained != null && session.isClean()) {
         close();
@@ -210,114 +210,114 @@ final class ExtentWriter implements WriteSession.Listener {
   private void reopen(List<String> failed, int attempts) {
     phase = Phase.OPENING;
     long seen = slot().generation();
-    Function<Lease, MasterRequest<Slot>> request =
-        id -> new MasterRequest.Open(id, index, seen, failed);
+    Function<VolumeLease, MasterRequest<ExtentSlot>> request =
+        id -> new MasterRequest.OpenSlot(id, index, seen, failed);
     if (attempts == 0) {
       open(request, 0);
     } else {
-      around.later(attempts, () -> open(request, attempts));
+      context.retryLater(attempts, () -> open(request, attempts));
     }
   }
 
-  private boolean mayFindRoom(ClusterException why) {
-    return why.code() == Code.NO_SPACE && roomBeats == 0 && slot().generation() != 0;
+  private boolean canRelocate(ClusterException cause) {
+    return cause.code() == Code.NO_SPACE && relocationCooldownBeats == 0 && slot().generation() != 0;
   }
 
   /// Asks the masters to move the extent to datanodes with free space, then reopens it.
-  private void makeRoom(int attempts) {
+  private void relocate(int attempts) {
     if (lease.hasEnded()) {
       return;
     }
     var slot = slot();
-    var full = slot.current().stream().map(Replica::node).toList();
-    long askedNanos = around.loop().nanos();
-    around
+    var full = slot.current().stream().map(ReplicaLocation::node).toList();
+    long sentNanos = context.loop().nanos();
+    context
         .loop()
-        .when(
-            lease.ask(id -> new MasterRequest.MakeRoom(id, index, slot.generation(), full)),
-            _ -> tryAgain(),
+        .onComplete(
+            lease.callMaster(id -> new MasterRequest.RelocateExtent(id, index, slot.generation(), full)),
+            _ -> reopenAfterRelocation(),
             failure -> {
               switch (failure.code()) {
-                case BUSY -> makeRoomAgain(askedNanos);
+                case BUSY -> retryRelocation(sentNanos);
                 case UNREACHABLE, NOT_LEADER ->
-                    around.later(attempts + 1, () -> makeRoom(attempts + 1));
-                default -> tryAgain();
+                    context.retryLater(attempts + 1, () -> relocate(attempts + 1));
+                default -> reopenAfterRelocation();
               }
             });
   }
 
   /// A master that is moving the extent replies `BUSY` after a heartbeat, but one that is being
   /// restored replies immediately.
-  private void makeRoomAgain(long askedNanos) {
-    var pause = around.timings().heartbeat().dividedBy(2);
-    if (around.loop().nanos() - askedNanos < pause.toNanos()) {
-      around.loop().schedule(pause, () -> makeRoom(0));
+  private void retryRelocation(long sentNanos) {
+    var pause = context.timings().heartbeat().dividedBy(2);
+    if (context.loop().nanos() - sentNanos < pause.toNanos()) {
+      context.loop().schedule(pause, () -> relocate(0));
     } else {
-      makeRoom(0);
+      relocate(0);
     }
   }
 
-  private void tryAgain() {
-    roomBeats = IDLE_BEATS;
+  private void reopenAfterRelocation() {
+    relocationCooldownBeats = IDLE_BEATS;
     if (!lease.hasEnded()) {
       reopen(List.of(), 0);
     }
   }
 
   /// Retries forever: an attempt that appeared to fail may still open the extent.
-  private void open(Function<Lease, MasterRequest<Slot>> request, int attempts) {
+  private void open(Function<VolumeLease, MasterRequest<ExtentSlot>> request, int attempts) {
     if (lease.hasEnded()) {
       return;
     }
-    around
+    context
         .loop()
-        .when(
-            lease.ask(request),
-            this::opened,
+        .onComplete(
+            lease.callMaster(request),
+            this::onOpened,
             failure -> {
-              if (mayFindRoom(failure)) {
+              if (canRelocate(failure)) {
                 // The datanodes cannot even create a child. Repair may have moved its parent since
                 // the table was read.
-                around.loop().when(table.refresh(index), _ -> makeRoom(0), _ -> makeRoom(0));
+                context.loop().onComplete(table.refresh(index), _ -> relocate(0), _ -> relocate(0));
                 return;
               }
               if (session == null
                   && (failure.code() == Code.NO_SPACE || failure.code() == Code.DAMAGED)) {
-                var refused = List.copyOf(held);
-                held.clear();
+                var refused = List.copyOf(queued);
+                queued.clear();
                 refused.forEach(change -> change.fail(failure));
               }
-              around.later(attempts + 1, () -> open(request, attempts + 1));
+              context.retryLater(attempts + 1, () -> open(request, attempts + 1));
             });
   }
 
-  private void opened(Slot slot) {
+  private void onOpened(ExtentSlot slot) {
     if (lease.hasEnded()) {
       return;
     }
-    var replay = session == null ? List.<Change>of() : session.handOver(slot.current());
+    var replay = session == null ? List.<PendingWrite>of() : session.handOver(slot.current());
     if (!replay.isEmpty() && readable.isDone()) {
       readable = new CompletableFuture<>();
     }
-    table.opened(slot);
+    table.onOpened(slot);
     phase = Phase.OPEN;
-    session = new WriteSession(around, slot, replay, this);
-    progressed();
+    session = new GatewayWriteSession(context, slot, replay, this);
+    onProgress();
   }
 
   private void close() {
     var slot = Objects.requireNonNull(session).slot();
     session = null;
     phase = Phase.CLOSING;
-    around.loop().when(lease.close(slot), _ -> closed(), this::abort);
+    context.loop().onComplete(lease.close(slot), _ -> onClosed(), this::abort);
   }
 
-  private void closed() {
+  private void onClosed() {
     var waiting = Objects.requireNonNull(drained);
     drained = null;
     phase = Phase.CLOSED;
     proceed();
-    waiting.complete(Done.DONE);
+    waiting.complete(Ack.OK);
   }
 
   private String pid() {

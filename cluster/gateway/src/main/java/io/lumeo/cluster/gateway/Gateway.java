@@ -3,19 +3,19 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.MasterRequest.GatewayStatus;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// masters' requests.
 ///
 /// [#handle] is called on the loop; all other methods are thread-safe.
-public final class Gateway implements Service {
+public final class Gateway implements RpcHandler {
   private static final System.Logger LOG = System.getLogger(Gateway.class.getName());
   private static final int PAGE_VOLUMES = 1000;
 
@@ -51,46 +51,46 @@ public final class Gateway implements Service {
       String host,
       String uri,
       List<String> masters,
-      Geometry geometry,
-      Timings timings) {}
+      ExtentGeometry geometry,
+      ClusterTimeouts timings) {}
 
-  private final Surroundings around;
+  private final GatewayContext context;
   private final Settings settings;
-  private final WriteAdmission.Memory memory = new WriteAdmission.Memory();
+  private final WriteAdmissionController.MemoryUsage memory = new WriteAdmissionController.MemoryUsage();
 
   /// The volumes whose leases are held or being released, by uuid.
   private final SortedMap<String, AttachedVolume> volumes = new TreeMap<>();
 
   /// Completes when the latest attach attempt ends. Attempts are serialized because two names may
   /// refer to one volume, and a second `AcquireLease` would end the first lease.
-  private CompletableFuture<Done> lastTurn = Surroundings.done();
+  private CompletableFuture<Ack> lastAttach = GatewayContext.done();
 
   private @Nullable GatewayStatus status;
-  private CompletableFuture<Done> renewal = Surroundings.done();
+  private CompletableFuture<Ack> renewal = GatewayContext.done();
   private long attachments;
   private boolean stopped;
 
-  public Gateway(EventLoop loop, Network network, Settings settings) {
+  public Gateway(EventLoop loop, RpcTransport network, Settings settings) {
     this.settings = settings;
-    this.around =
-        new Surroundings(
+    this.context =
+        new GatewayContext(
             loop,
             network,
             new MasterClient(loop, network, settings.masters()),
-            new Datanodes(loop, settings.host(), settings.geometry(), settings.timings()),
-            new Stragglers(settings.timings()),
+            new DatanodeTracker(loop, settings.host(), settings.geometry(), settings.timings()),
+            new SlowDatanodeDetector(settings.timings()),
             settings.geometry(),
             settings.timings());
   }
 
   /// Begins the heartbeats.
   public void start() {
-    around.loop().execute(this::beat);
+    context.loop().execute(this::onHeartbeat);
   }
 
   /// The master client, which follows membership changes. Confined to the event loop.
   public MasterClient masters() {
-    return around.masters();
+    return context.masters();
   }
 
   /// Attaches a volume or snapshot for blocking I/O. Must not be called on the loop.
@@ -101,7 +101,7 @@ public final class Gateway implements Service {
   public ReplicatedVolume attach(String volume) throws IOException {
     var attached = attachAsync(volume);
     try {
-      return new ReplicatedVolume(Blocking.await(attached), settings.timings());
+      return new ReplicatedVolume(GatewayFutures.await(attached), settings.timings());
     } catch (InterruptedIOException e) {
       var _ = attached.thenCompose(AttachedVolume::detach);
       throw e;
@@ -112,59 +112,59 @@ public final class Gateway implements Service {
   /// same object for a volume, and each must detach it once.
   public CompletableFuture<AttachedVolume> attachAsync(String volume) {
     var result = new CompletableFuture<AttachedVolume>();
-    long patienceNanos = 4 * settings.timings().lease().toNanos();
-    around
+    long timeoutNanos = 4 * settings.timings().lease().toNanos();
+    context
         .loop()
-        .execute(() -> attachInTurn(volume, 0, around.loop().nanos() + patienceNanos, result));
+        .execute(() -> enqueueAttach(volume, 0, context.loop().nanos() + timeoutNanos, result));
     return result;
   }
 
   /// The volumes and snapshots that can be attached, as far as any master knows.
   public CompletableFuture<List<VolumeInfo>> list() {
-    return around.onLoop(() -> list(true, null, new ArrayList<>()));
+    return context.onLoop(() -> list(true, null, new ArrayList<>()));
   }
 
   /// Lists the volumes from the leader, because a stale name could select the wrong snapshot.
   CompletableFuture<List<VolumeInfo>> listCurrent() {
-    return around.onLoop(() -> list(false, null, new ArrayList<>()));
+    return context.onLoop(() -> list(false, null, new ArrayList<>()));
   }
 
   /// Flushes all volumes, releases their leases and stops the heartbeats. Does not complete while a
   /// flush waits for unavailable datanodes or masters.
-  public CompletableFuture<Done> stop() {
-    return around.onLoop(() -> {
+  public CompletableFuture<Ack> stop() {
+    return context.onLoop(() -> {
       stopped = true;
-      return around.all(List.copyOf(volumes.values()).stream().map(AttachedVolume::leave).toList());
+      return context.all(List.copyOf(volumes.values()).stream().map(AttachedVolume::drainAndRelease).toList());
     });
   }
 
   @Override
-  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     if (!(request instanceof GatewayRequest<?> known)) {
       return ClusterException.failure(
           Code.INVALID, "%s is a gateway; send this to another node".formatted(settings.node()));
     }
     return switch (known) {
-      case GatewayRequest.Drain(var lease, var pids) -> under(lease, volume -> volume.drain(pids));
-      case GatewayRequest.Recall(var lease) -> under(lease, this::recall);
+      case GatewayRequest.DrainExtents(var lease, var pids) -> withLease(lease, volume -> volume.drain(pids));
+      case GatewayRequest.RecallLease(var lease) -> withLease(lease, this::recall);
     };
   }
 
-  private CompletableFuture<Done> under(
-      Lease lease, Function<AttachedVolume, CompletableFuture<Done>> work) {
+  private CompletableFuture<Ack> withLease(
+      VolumeLease lease, Function<AttachedVolume, CompletableFuture<Ack>> work) {
     var volume = volumes.get(lease.volume());
-    if (volume != null && volume.held().is(lease)) {
+    if (volume != null && volume.heldLease().isCurrent(lease)) {
       return work.apply(volume);
     }
     // The grant may be on its way here.
     return ClusterException.failure(
-        lastTurn.isDone() && volume == null ? Code.LEASE_LOST : Code.BUSY,
+        lastAttach.isDone() && volume == null ? Code.LEASE_LOST : Code.BUSY,
         "gateway %s does not hold this lease".formatted(settings.node()));
   }
 
-  private CompletableFuture<Done> recall(AttachedVolume volume) {
-    if (volume.isLeaving()) {
-      return volume.held().released();
+  private CompletableFuture<Ack> recall(AttachedVolume volume) {
+    if (volume.isDetaching()) {
+      return volume.heldLease().released();
     }
     return ClusterException.failure(
         Code.BUSY,
@@ -172,30 +172,30 @@ public final class Gateway implements Service {
             .formatted(volume.name(), settings.node()));
   }
 
-  private void attachInTurn(
+  private void enqueueAttach(
       String volume, int attempts, long deadline, CompletableFuture<AttachedVolume> result) {
-    var before = lastTurn;
-    var turn = new CompletableFuture<Done>();
-    lastTurn = turn;
-    around
+    var before = lastAttach;
+    var turn = new CompletableFuture<Ack>();
+    lastAttach = turn;
+    context
         .loop()
-        .when(
-            around.then(before, _ -> find(volume)),
+        .onComplete(
+            context.then(before, _ -> findOrAcquire(volume)),
             attached -> {
-              turn.complete(Done.DONE);
+              turn.complete(Ack.OK);
               result.complete(attached);
             },
             failure -> {
-              turn.complete(Done.DONE);
-              boolean passing =
+              turn.complete(Ack.OK);
+              boolean retriable =
                   switch (failure.code()) {
                     case BUSY, UNREACHABLE, NOT_LEADER, LEASE_LOST -> true;
                     default -> false;
                   };
-              if (passing && around.loop().nanos() - deadline < 0) {
-                around.later(
+              if (retriable && context.loop().nanos() - deadline < 0) {
+                context.retryLater(
                     Math.min(attempts + 1, 4),
-                    () -> attachInTurn(volume, attempts + 1, deadline, result));
+                    () -> enqueueAttach(volume, attempts + 1, deadline, result));
               } else {
                 result.completeExceptionally(failure);
               }
@@ -204,130 +204,130 @@ public final class Gateway implements Service {
 
   /// Renews first, to learn of renames and lost leases. Clients can connect to attached volumes
   /// even without masters.
-  private CompletableFuture<AttachedVolume> find(String name) {
+  private CompletableFuture<AttachedVolume> findOrAcquire(String name) {
     if (stopped) {
       return ClusterException.failure(
           Code.REFUSED, "gateway %s is stopping; connect to another".formatted(settings.node()));
     }
-    return around.then(
-        volumes.isEmpty() ? Surroundings.done() : renew(),
+    return context.then(
+        volumes.isEmpty() ? GatewayContext.done() : renew(),
         _ -> {
           for (var volume : volumes.values()) {
             if (volume.name().equals(name) || volume.lease().volume().equals(name)) {
               return join(volume);
             }
           }
-          var request = new MasterRequest.Acquire(status(), name, ++attachments);
-          return around.then(around.askMaster(request), this::granted);
+          var request = new MasterRequest.AcquireLease(status(), name, ++attachments);
+          return context.then(context.callMaster(request), this::onGranted);
         });
   }
 
   private CompletableFuture<AttachedVolume> join(AttachedVolume volume) {
-    if (volume.isLeaving()) {
+    if (volume.isDetaching()) {
       return ClusterException.failure(
           Code.BUSY,
           "volume %s is still being flushed after its last client disconnected; try again"
               .formatted(volume.name()));
     }
-    if (volume.held().isResuming()) {
+    if (volume.heldLease().isResuming()) {
       return ClusterException.failure(
           Code.BUSY, "the lease of volume %s has expired; try again".formatted(volume.name()));
     }
-    volume.use();
+    volume.retain();
     return CompletableFuture.completedFuture(volume);
   }
 
-  private CompletableFuture<AttachedVolume> granted(MasterRequest.Attachment attachment) {
+  private CompletableFuture<AttachedVolume> onGranted(MasterRequest.VolumeAttachment attachment) {
     var volume =
         new AttachedVolume(
-            around,
+            context,
             memory,
             attachment,
             first ->
-                new MasterRequest.Acquire(status(), first.volume(), ++attachments, first.epoch()));
+                new MasterRequest.AcquireLease(status(), first.volume(), ++attachments, first.epoch()));
     if (attachment.lease().epoch() != 0) {
-      hold(volume);
+      register(volume);
     }
     var result = new CompletableFuture<AttachedVolume>();
-    around
+    context
         .loop()
-        .when(
+        .onComplete(
             volume.update(attachment),
-            _ -> around.forward(join(volume), result),
+            _ -> context.forward(join(volume), result),
             failure -> {
-              volume.held().giveUp(failure);
+              volume.heldLease().release(failure);
               result.completeExceptionally(failure);
             });
     return result;
   }
 
-  private void hold(AttachedVolume volume) {
+  private void register(AttachedVolume volume) {
     var uuid = volume.lease().volume();
     var earlier = volumes.put(uuid, volume);
     if (earlier != null) {
-      earlier.held().lost();
+      earlier.heldLease().onLost();
     }
-    around.loop().when(volume.held().released(), _ -> volumes.remove(uuid, volume), _ -> {});
+    context.loop().onComplete(volume.heldLease().released(), _ -> volumes.remove(uuid, volume), _ -> {});
     var _ = renew(); // reads wait for it
   }
 
-  private void beat() {
+  private void onHeartbeat() {
     if (stopped && volumes.isEmpty()) {
       return;
     }
     if (renewal.isDone()) {
       renewal = renew();
     }
-    List.copyOf(volumes.values()).forEach(AttachedVolume::beat);
-    around.stragglers().beat();
-    around.loop().schedule(settings.timings().heartbeat(), this::beat);
+    List.copyOf(volumes.values()).forEach(AttachedVolume::onHeartbeat);
+    context.slowDatanodes().onHeartbeat();
+    context.loop().schedule(settings.timings().heartbeat(), this::onHeartbeat);
   }
 
   /// Completes on a reply or a timeout.
-  private CompletableFuture<Done> renew() {
-    var held = new LinkedHashMap<Lease, AttachedVolume>();
-    volumes.values().forEach(volume -> held.put(volume.held().id(), volume));
-    held.entrySet().removeIf(each -> !each.getValue().held().is(each.getKey()));
-    var request = new MasterRequest.Renew(status(), List.copyOf(held.keySet()));
-    var patience = settings.timings().lease().dividedBy(3);
-    long sentNanos = around.loop().nanos();
-    var ended = new CompletableFuture<Done>();
-    around
+  private CompletableFuture<Ack> renew() {
+    var held = new LinkedHashMap<VolumeLease, AttachedVolume>();
+    volumes.values().forEach(volume -> held.put(volume.heldLease().id(), volume));
+    held.entrySet().removeIf(each -> !each.getValue().heldLease().isCurrent(each.getKey()));
+    var request = new MasterRequest.RenewLeases(status(), List.copyOf(held.keySet()));
+    var timeout = settings.timings().lease().dividedBy(3);
+    long sentNanos = context.loop().nanos();
+    var ended = new CompletableFuture<Ack>();
+    context
         .loop()
-        .when(
-            around.masters().call(request, patience, patience),
-            news -> {
-              renewed(held, news, sentNanos);
-              ended.complete(Done.DONE);
+        .onComplete(
+            context.masters().call(request, timeout, timeout),
+            reply -> {
+              onRenewed(held, reply, sentNanos);
+              ended.complete(Ack.OK);
             },
             failure -> {
               LOG.log(Level.DEBUG, "cannot renew the leases: {0}", failure.getMessage());
-              ended.complete(Done.DONE);
+              ended.complete(Ack.OK);
             });
     return ended;
   }
 
-  private void renewed(
-      Map<Lease, AttachedVolume> held, MasterRequest.Renewed news, long sentNanos) {
-    around.masters().update(news.masters());
-    around.datanodes().update(news);
-    var renewed = new HashMap<Lease, MasterRequest.Attachment>();
-    news.leases().forEach(attachment -> renewed.put(attachment.lease(), attachment));
+  private void onRenewed(
+      Map<VolumeLease, AttachedVolume> held, MasterRequest.RenewLeasesReply reply, long sentNanos) {
+    context.masters().updateAddresses(reply.masters());
+    context.datanodes().update(reply);
+    var renewed = new HashMap<VolumeLease, MasterRequest.VolumeAttachment>();
+    reply.leases().forEach(attachment -> renewed.put(attachment.lease(), attachment));
     held.forEach((lease, volume) -> {
       var attachment = renewed.get(lease);
       if (attachment != null) {
-        volume.held().renewed(sentNanos, attachment);
+        volume.heldLease().onRenewed(sentNanos, attachment);
         var _ = volume.update(attachment); // if it fails, the next renewal tries again
       } else {
-        volume.held().ranOut(lease);
+        volume.heldLease().onExpired(lease);
       }
     });
   }
 
   private CompletableFuture<List<VolumeInfo>> list(
       boolean stale, @Nullable String after, List<VolumeInfo> found) {
-    return around.then(
-        around.askMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
+    return context.then(
+        context.callMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
         page -> {
           page.volumes().stream()
               .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))
@@ -340,7 +340,7 @@ public final class Gateway implements Service {
 
   private GatewayStatus status() {
     if (status == null) {
-      long incarnation = around.loop().random().nextLong(1, Long.MAX_VALUE);
+      long incarnation = context.loop().random().nextLong(1, Long.MAX_VALUE);
       status =
           new GatewayStatus(
               settings.node(), settings.address(), settings.host(), incarnation, settings.uri());

@@ -5,9 +5,9 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -29,15 +29,15 @@ import org.jspecify.annotations.Nullable;
 
 public final class ReplicatedVolume implements BlockDevice {
   private final AttachedVolume volume;
-  private final Geometry geometry;
-  private final Duration closePatience;
+  private final ExtentGeometry geometry;
+  private final Duration closeTimeout;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean honorsAsyncWal;
 
-  ReplicatedVolume(AttachedVolume volume, Timings timings) {
+  ReplicatedVolume(AttachedVolume volume, ClusterTimeouts timings) {
     this.volume = volume;
     this.geometry = volume.geometry();
-    this.closePatience = timings.down();
+    this.closeTimeout = timings.down();
   }
 
   /// Enables `wal_sync_mode: async`. For clients only: code that moves durable data must know when
@@ -69,20 +69,20 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     check(offset, target.byteSize());
-    target.copyFrom(Blocking.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
+    target.copyFrom(GatewayFutures.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
   }
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
-    Blocking.await(volume.write(offset, copy(source), false));
+    GatewayFutures.await(volume.write(offset, copy(source), false));
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
     var data = copy(source);
-    Blocking.await(
+    GatewayFutures.await(
         honorsAsyncWal
             ? volume.writeThroughUnlessAsync(offset, data)
             : volume.write(offset, data, true));
@@ -91,19 +91,19 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void flush() throws IOException {
     check(0, 0);
-    Blocking.await(honorsAsyncWal ? volume.flushUnlessAsync() : volume.flush());
+    GatewayFutures.await(honorsAsyncWal ? volume.flushUnlessAsync() : volume.flush());
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkChange(offset, lengthBytes);
-    Blocking.await(volume.trim(offset, lengthBytes));
+    GatewayFutures.await(volume.trim(offset, lengthBytes));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
     checkChange(offset, lengthBytes);
-    Blocking.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
+    GatewayFutures.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
   }
 
   /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which
@@ -111,8 +111,8 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);
-    for (var piece : Piece.cut(geometry, offset, lengthBytes, geometry.extentBlocks())) {
-      var mapped = Blocking.await(volume.mappedBlocks(piece.slot()));
+    for (var piece : ExtentRange.split(geometry, offset, lengthBytes, geometry.extentBlocks())) {
+      var mapped = GatewayFutures.await(volume.mappedBlocks(piece.slot()));
       if (!visit(
           piece, block -> mapped.get(block) ? ExtentState.SHARED : ExtentState.HOLE, visitor)) {
         return;
@@ -129,10 +129,10 @@ public final class ReplicatedVolume implements BlockDevice {
       ReplicatedVolume base, long offset, long lengthBytes, ExtentVisitor visitor)
       throws IOException {
     check(offset, lengthBytes);
-    for (var piece : Piece.cut(geometry, offset, lengthBytes, geometry.extentBlocks())) {
-      var changed = Blocking.await(volume.changedBlocks(piece.slot(), base.volume));
+    for (var piece : ExtentRange.split(geometry, offset, lengthBytes, geometry.extentBlocks())) {
+      var changed = GatewayFutures.await(volume.changedBlocks(piece.slot(), base.volume));
       if (!changed.isEmpty()) {
-        var mapped = Blocking.await(volume.mappedBlocks(piece.slot()));
+        var mapped = GatewayFutures.await(volume.mappedBlocks(piece.slot()));
         if (!visit(piece, block -> changed.get(block) ? state(mapped, block) : null, visitor)) {
           return;
         }
@@ -145,17 +145,17 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
-      Blocking.await(
+      GatewayFutures.await(
           volume
               .detach()
-              .exceptionally(_ -> Done.DONE)
-              .completeOnTimeout(Done.DONE, closePatience.toNanos(), TimeUnit.NANOSECONDS));
+              .exceptionally(_ -> Ack.OK)
+              .completeOnTimeout(Ack.OK, closeTimeout.toNanos(), TimeUnit.NANOSECONDS));
     }
   }
 
   /// Visits runs of blocks with equal state, skipping null states.
   private boolean visit(
-      Piece piece, IntFunction<@Nullable ExtentState> states, ExtentVisitor visitor)
+      ExtentRange piece, IntFunction<@Nullable ExtentState> states, ExtentVisitor visitor)
       throws IOException {
     long blockBytes = geometry.blockBytes();
     long end = piece.offset() + piece.lengthBytes();

@@ -3,8 +3,8 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -19,24 +19,24 @@ import java.util.function.Supplier;
 /// lease.
 final class VolumeReader {
   /// The read timeout, as a multiple of `ClusterTimeouts.down`.
-  private static final int PATIENCE = 24;
+  private static final int TIMEOUT_FACTOR = 24;
 
   /// The maximum number of bytes in flight.
   private static final long WINDOW_BYTES = 4 << 20;
 
   /// A replica request, with the reply to use for an extent that was never written.
-  private record Question<R extends Record>(
-      Piece piece, BiFunction<Slot, Long, Request<R>> request, Supplier<R> ofNothing) {}
+  private record ReplicaQuery<R extends Record>(
+      ExtentRange piece, BiFunction<ExtentSlot, Long, ClusterRequest<R>> request, Supplier<R> unwrittenReply) {}
 
-  private final Surroundings around;
-  private final HeldLease lease;
-  private final VolumeTable table;
+  private final GatewayContext context;
+  private final GatewayLease lease;
+  private final VolumeSlotCache table;
   private final Map<Integer, ExtentWriter> writers;
-  private final Window window = new Window(WINDOW_BYTES);
+  private final FlowControlWindow window = new FlowControlWindow(WINDOW_BYTES);
 
   VolumeReader(
-      Surroundings around, HeldLease lease, VolumeTable table, Map<Integer, ExtentWriter> writers) {
-    this.around = around;
+      GatewayContext context, GatewayLease lease, VolumeSlotCache table, Map<Integer, ExtentWriter> writers) {
+    this.context = context;
     this.lease = lease;
     this.table = table;
     this.writers = writers;
@@ -44,18 +44,18 @@ final class VolumeReader {
 
   /// Reads in parts of `maxBlocks`. If all replicas are damaged, retries block by block, because
   /// the damage may be in different blocks.
-  CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int mostBlocks) {
-    var pieces = Piece.cut(around.geometry(), offset, lengthBytes, mostBlocks);
+  CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int maxBlocks) {
+    var pieces = ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks);
     var parts = pieces.stream().map(this::read).toList();
     var result = new CompletableFuture<MemorySegment>();
-    around
+    context
         .loop()
-        .when(
-            around.all(parts),
+        .onComplete(
+            context.all(parts),
             _ -> result.complete(join(pieces, parts, lengthBytes)),
             failure -> {
-              if (failure.code() == Code.DAMAGED && mostBlocks > 1) {
-                around.forward(read(offset, lengthBytes, 1), result);
+              if (failure.code() == Code.DAMAGED && maxBlocks > 1) {
+                context.forward(read(offset, lengthBytes, 1), result);
               } else {
                 result.completeExceptionally(failure);
               }
@@ -65,80 +65,80 @@ final class VolumeReader {
 
   /// The blocks of an extent that hold data.
   CompletableFuture<BitSet> mapped(int index) {
-    return ask(new Question<DatanodeRequest.Blocks>(
-            new Piece(index, 0, around.geometry().extentBytes(), 0),
+    return execute(new ReplicaQuery<DatanodeRequest.BlockBitmap>(
+            new ExtentRange(index, 0, context.geometry().extentBytes(), 0),
             (slot, sequence) ->
-                new DatanodeRequest.Allocation(slot.pid(), slot.generation(), sequence),
-            () -> new DatanodeRequest.Blocks(List.of())))
-        .thenApply(DatanodeRequest.Blocks::toBitSet);
+                new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), sequence),
+            () -> new DatanodeRequest.BlockBitmap(List.of())))
+        .thenApply(DatanodeRequest.BlockBitmap::toBitSet);
   }
 
   /// The blocks of a slot that may differ between two snapshots. If no datanode holds both extents,
   /// those are all that either has.
   CompletableFuture<BitSet> difference(int index, VolumeReader base) {
-    var ours = table.slot(index);
-    var theirs = base.table.slot(index);
-    if (ours.pid() == theirs.pid()) {
+    var ownSlot = table.slot(index);
+    var baseSlot = base.table.slot(index);
+    if (ownSlot.pid() == baseSlot.pid()) {
       return CompletableFuture.completedFuture(new BitSet());
     }
-    var common = new ArrayList<>(around.datanodes().forReading(ours));
+    var common = new ArrayList<>(context.datanodes().readOrder(ownSlot));
     common.removeIf(replica ->
-        ours.generation() == 0
-            || theirs.generation() == 0
-            || theirs.current().stream().noneMatch(its -> its.node().equals(replica.node())));
+        ownSlot.generation() == 0
+            || baseSlot.generation() == 0
+            || baseSlot.current().stream().noneMatch(its -> its.node().equals(replica.node())));
     var request =
-        new DatanodeRequest.Difference(
-            ours.pid(), ours.generation(), theirs.pid(), theirs.generation());
+        new DatanodeRequest.DiffExtents(
+            ownSlot.pid(), ownSlot.generation(), baseSlot.pid(), baseSlot.generation());
     var result = new CompletableFuture<BitSet>();
-    around
+    context
         .loop()
-        .when(
-            ReplicaRace.run(around, request, common, () -> {}),
+        .onComplete(
+            HedgedReplicaRead.run(context, request, common, () -> {}),
             blocks -> result.complete(blocks.toBitSet()),
             _ ->
-                around.forward(
+                context.forward(
                     mapped(index).thenCombine(base.mapped(index), VolumeReader::union), result));
     return result;
   }
 
-  private CompletableFuture<DatanodeRequest.Data> read(Piece piece) {
+  private CompletableFuture<DatanodeRequest.DataReply> read(ExtentRange piece) {
     int length = (int) piece.lengthBytes();
-    return ask(
-        new Question<>(
+    return execute(
+        new ReplicaQuery<>(
             piece,
             (slot, sequence) ->
                 new DatanodeRequest.Read(
                     slot.pid(), slot.generation(), sequence, piece.offset(), length),
-            () -> new DatanodeRequest.Data(MemorySegment.ofArray(new byte[length]))));
+            () -> new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[length]))));
   }
 
-  private <R extends Record> CompletableFuture<R> ask(Question<R> question) {
+  private <R extends Record> CompletableFuture<R> execute(ReplicaQuery<R> query) {
     var result = new CompletableFuture<R>();
-    var writer = writers.get(question.piece().slot());
-    long deadline = around.loop().nanos() + PATIENCE * around.timings().down().toNanos();
-    around
+    var writer = writers.get(query.piece().slot());
+    long deadline = context.loop().nanos() + TIMEOUT_FACTOR * context.timings().down().toNanos();
+    context
         .loop()
-        .when(
-            writer == null ? Surroundings.done() : writer.settled(question.piece()),
-            _ -> attempt(question, 0, deadline, result),
+        .onComplete(
+            writer == null ? GatewayContext.done() : writer.awaitOverlapping(query.piece()),
+            _ -> attempt(query, 0, deadline, result),
             result::completeExceptionally);
     return result;
   }
 
   private <R extends Record> void attempt(
-      Question<R> question, int attempts, long deadline, CompletableFuture<R> result) {
+      ReplicaQuery<R> query, int attempts, long deadline, CompletableFuture<R> result) {
     if (lease.hasEnded()) {
       result.completeExceptionally(lease.ended().resultNow());
       return;
     }
-    int index = question.piece().slot();
+    int index = query.piece().slot();
     var writer = writers.get(index);
     if (writer != null && !writer.readable().isDone()) {
-      around
+      context
           .loop()
-          .when(
+          .onComplete(
               writer.readable(),
-              _ -> attempt(question, attempts, deadline, result),
+              _ -> attempt(query, attempts, deadline, result),
               result::completeExceptionally);
       return;
     }
@@ -146,7 +146,7 @@ final class VolumeReader {
     var slot =
         writer == null || sequence == DatanodeRequest.CLOSED ? table.slot(index) : writer.slot();
     if (slot.generation() == 0) {
-      answer(question.ofNothing().get(), result);
+      completeUnderLease(query.unwrittenReply().get(), result);
       return;
     }
     if (slot.current().isEmpty()) {
@@ -155,61 +155,61 @@ final class VolumeReader {
           () ->
               result.completeExceptionally(
                   unreadable(slot, new ClusterException(Code.DAMAGED, "all of them are lost")));
-      around
+      context
           .loop()
-          .when(
+          .onComplete(
               table.refresh(index),
               _ -> {
                 if (table.slot(index).current().isEmpty()) {
                   fail.run();
                 } else {
-                  attempt(question, attempts, deadline, result);
+                  attempt(query, attempts, deadline, result);
                 }
               },
               _ -> fail.run());
       return;
     }
     if (window.isFull()) {
-      window.whenOpen(() -> attempt(question, attempts, deadline, result));
+      window.whenOpen(() -> attempt(query, attempts, deadline, result));
       return;
     }
-    var request = question.request().apply(slot, sequence);
-    long bytes = request instanceof DatanodeRequest.Read ? question.piece().lengthBytes() : 0;
-    window.take(bytes);
-    around
+    var request = query.request().apply(slot, sequence);
+    long bytes = request instanceof DatanodeRequest.Read ? query.piece().lengthBytes() : 0;
+    window.acquire(bytes);
+    context
         .loop()
-        .when(
-            ReplicaRace.run(
-                around, request, around.datanodes().forReading(slot), () -> missed(index, result)),
+        .onComplete(
+            HedgedReplicaRead.run(
+                context, request, context.datanodes().readOrder(slot), () -> onReplicaFailed(index, result)),
             value -> {
-              answer(value, result);
+              completeUnderLease(value, result);
               window.release(bytes);
             },
             failure -> {
               window.release(bytes);
               // Damage is reported only after a retry, because the table may have been stale.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
-                  || around.loop().nanos() - deadline > 0) {
+                  || context.loop().nanos() - deadline > 0) {
                 result.completeExceptionally(unreadable(slot, failure));
               } else if (!result.isDone()) {
-                around.later(attempts + 1, () -> attempt(question, attempts + 1, deadline, result));
+                context.retryLater(attempts + 1, () -> attempt(query, attempts + 1, deadline, result));
               }
             });
   }
 
-  private <R> void answer(R value, CompletableFuture<R> result) {
-    around.loop().when(lease.confirm(), _ -> result.complete(value), result::completeExceptionally);
+  private <R> void completeUnderLease(R value, CompletableFuture<R> result) {
+    context.loop().onComplete(lease.confirm(), _ -> result.complete(value), result::completeExceptionally);
   }
 
   /// Handles a failed read. The replica may have moved, or lost its session, which a flush detects.
-  private void missed(int index, CompletableFuture<?> read) {
+  private void onReplicaFailed(int index, CompletableFuture<?> read) {
     var writer = writers.get(index);
     if (writer != null) {
       var _ = writer.flush();
     }
-    around
+    context
         .loop()
-        .when(
+        .onComplete(
             table.refresh(index),
             _ -> {},
             failure -> {
@@ -219,7 +219,7 @@ final class VolumeReader {
             });
   }
 
-  private ClusterException unreadable(Slot slot, ClusterException failure) {
+  private ClusterException unreadable(ExtentSlot slot, ClusterException failure) {
     return new ClusterException(
         failure.code(),
         "no replica of extent %d of %s can be read (%s)"
@@ -228,15 +228,15 @@ final class VolumeReader {
   }
 
   private static MemorySegment join(
-      List<Piece> pieces, List<CompletableFuture<DatanodeRequest.Data>> parts, int lengthBytes) {
+      List<ExtentRange> pieces, List<CompletableFuture<DatanodeRequest.DataReply>> parts, int lengthBytes) {
     if (parts.size() == 1) {
       return parts.getFirst().resultNow().bytes();
     }
-    var whole = MemorySegment.ofArray(new byte[lengthBytes]);
+    var joined = MemorySegment.ofArray(new byte[lengthBytes]);
     for (int i = 0; i < parts.size(); i++) {
-      whole.asSlice(pieces.get(i).skippedBytes()).copyFrom(parts.get(i).resultNow().bytes());
+      joined.asSlice(pieces.get(i).skippedBytes()).copyFrom(parts.get(i).resultNow().bytes());
     }
-    return whole;
+    return joined;
   }
 
   private static BitSet union(BitSet some, BitSet others) {

@@ -3,39 +3,39 @@ package io.lumeo.cluster.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.testing.ScriptedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// The write path of one extent, with its [WriteSession]. Each test starts with one write sent to
+/// The write path of one extent, with its [GatewayWriteSession]. Each test starts with one write sent to
 /// both replicas.
 class ExtentWriterTest {
   private final GatewayFixture gateway = new GatewayFixture();
   private final ScriptedNetwork network = gateway.network;
-  private final Change write =
-      new Change(
-          new Piece(0, 0, 1, 0), new Change.Bytes(MemorySegment.ofArray(new byte[1]), false));
+  private final PendingWrite write =
+      new PendingWrite(
+          new ExtentRange(0, 0, 1, 0), new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false));
   private ExtentWriter writer;
 
   @BeforeEach
   void open() {
-    var grant = new MasterRequest.Attachment(new Lease("v", 1), "v", 4096, false, false);
+    var grant = new MasterRequest.VolumeAttachment(new VolumeLease("v", 1), "v", 4096, false, false);
     var lease =
-        new HeldLease(
+        new GatewayLease(
             gateway.context,
             grant,
             _ -> {
               throw new AssertionError("the lease does not expire");
             });
-    var table = new VolumeTable(gateway.context, lease);
+    var table = new VolumeSlotCache(gateway.context, lease);
     var loaded = table.load(4096);
-    network.next().answer(new MasterRequest.Table(List.of(slot(0, 2))));
+    network.next().answer(new MasterRequest.SlotPage(List.of(slot(0, 2))));
     assertThat(loaded).isCompleted();
     writer = new ExtentWriter(gateway.context, lease, table, 0);
     writer.submit(write);
@@ -45,9 +45,9 @@ class ExtentWriterTest {
   @Test
   void writesAndFlushesWaitForEveryReplica() {
     acknowledge(1);
-    assertThat(write.answered).isNotDone();
+    assertThat(write.acknowledged).isNotDone();
     acknowledge(1);
-    assertThat(write.answered).isCompleted();
+    assertThat(write.acknowledged).isCompleted();
 
     var flush = writer.flush();
     acknowledge(1);
@@ -71,10 +71,10 @@ class ExtentWriterTest {
     network.next().fail(Code.FAILED);
     var open = network.next();
     assertThat(open.request()).hasFieldOrPropertyWithValue("failed", List.of("b"));
-    assertThat(write.answered).isNotDone();
+    assertThat(write.acknowledged).isNotDone();
     open.answer(slot(2, 1));
     acknowledge(1);
-    assertThat(write.answered).isCompleted();
+    assertThat(write.acknowledged).isCompleted();
   }
 
   @Test
@@ -88,7 +88,7 @@ class ExtentWriterTest {
 
     var replay = network.next();
     assertThat(replay.request()).isEqualTo(write.toRequest(slot(2, 2), 1, false));
-    replay.answer(Done.DONE);
+    replay.answer(Ack.OK);
     acknowledge(1);
     assertThat(writer.readable()).isCompleted();
     assertThat(flush).isNotDone();
@@ -98,11 +98,11 @@ class ExtentWriterTest {
 
   private void acknowledge(int requests) {
     for (int i = 0; i < requests; i++) {
-      network.next().answer(Done.DONE);
+      network.next().answer(Ack.OK);
     }
   }
 
-  private static Slot slot(long generation, int replicas) {
-    return new Slot(0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
+  private static ExtentSlot slot(long generation, int replicas) {
+    return new ExtentSlot(0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.gateway;
 
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Replica;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLoop;
@@ -12,19 +12,19 @@ import java.util.Random;
 
 /// The dependencies of a gateway on `host-a`; the test plays the master and the datanodes.
 final class GatewayFixture {
-  static final List<Replica> REPLICAS =
-      List.of(new Replica("a", "a", "host-a", false), new Replica("b", "b", "host-b", false));
+  static final List<ReplicaLocation> REPLICAS =
+      List.of(new ReplicaLocation("a", "a", "host-a", false), new ReplicaLocation("b", "b", "host-b", false));
 
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
   final ScriptedNetwork network = new ScriptedNetwork();
-  final Surroundings context =
-      new Surroundings(
+  final GatewayContext context =
+      new GatewayContext(
           loop,
           network,
           new MasterClient(loop, network, List.of("master")),
-          new Datanodes(loop, "host-a", Geometry.STANDARD, Timings.STANDARD),
-          new Stragglers(Timings.STANDARD),
-          Geometry.STANDARD,
-          Timings.STANDARD);
+          new DatanodeTracker(loop, "host-a", ExtentGeometry.STANDARD, ClusterTimeouts.STANDARD),
+          new SlowDatanodeDetector(ClusterTimeouts.STANDARD),
+          ExtentGeometry.STANDARD,
+          ClusterTimeouts.STANDARD);
 }

@@ -3,31 +3,31 @@ package io.lumeo.cluster.master;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.leader.Administration;
-import io.lumeo.cluster.master.leader.Futures;
-import io.lumeo.cluster.master.leader.GuardedLeader;
+import io.lumeo.cluster.master.leader.AdminRequestHandler;
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.SafeModeLeaderRole;
 import io.lumeo.cluster.master.leader.MovingAverage;
-import io.lumeo.cluster.master.leader.Office;
-import io.lumeo.cluster.master.leader.StatusReport;
-import io.lumeo.cluster.master.leader.Term;
-import io.lumeo.cluster.master.membership.Enrollments;
-import io.lumeo.cluster.master.restore.Restoration;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.HistoryMarkers;
+import io.lumeo.cluster.master.leader.LeaderRole;
+import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.membership.EnrollmentService;
+import io.lumeo.cluster.master.restore.RestoreLeaderRole;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.HistoryMarkerStore;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.files.FilePage;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -40,24 +40,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster master. As the leader, it handles requests through a
-/// [io.lumeo.cluster.master.leader.Leader]. As a follower, it redirects clients to the leader and
+/// [io.lumeo.cluster.master.leader.ActiveLeader]. As a follower, it redirects clients to the leader and
 /// serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
-public final class Master implements Service {
+public final class Master implements RpcHandler {
   private static final Logger LOG = System.getLogger(Master.class.getName());
   private static final Duration TICK = Duration.ofMillis(100);
 
   /// The configuration of a master.
   ///
-  /// @param oldestMaster the lowest protocol version among the masters, which must be able to read
+  /// @param minMasterVersion the lowest protocol version among the masters, which must be able to read
   ///     every log entry
   /// @param requiredVersion the first version whose masters can read a command
   public record Settings(
       String clusterUuid,
-      Timings timings,
-      Supplier<ProtocolVersion> oldestMaster,
-      Function<Command, ProtocolVersion> requiredVersion) {}
+      ClusterTimeouts timings,
+      Supplier<ProtocolVersion> minMasterVersion,
+      Function<MetadataCommand, ProtocolVersion> requiredVersion) {}
 
   /// A snapshot of a master's metrics.
   ///
@@ -77,13 +77,13 @@ public final class Master implements Service {
       double heartbeatFailureRatio) {}
 
   private final EventLoop loop;
-  private final Network network;
+  private final RpcTransport network;
   private final ReplicatedLog log;
   private final MasterStateMachine machine;
   private final Settings settings;
-  private final Map<Long, CompletableFuture<?>> unanswered = new LinkedHashMap<>();
+  private final Map<Long, CompletableFuture<?>> pendingReplies = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
-  private @Nullable Office leader;
+  private @Nullable LeaderRole leader;
   private @Nullable MetadataBackup backup;
 
   /// Whether a leader has served since this process started. A running process does not lose state,
@@ -92,7 +92,7 @@ public final class Master implements Service {
 
   private long term;
   private long loggedTerm;
-  private long asked;
+  private long lastRequestId;
   private long requests;
   private volatile Metrics metrics = new Metrics(0, false, 0, 0, 0, 0, 0);
 
@@ -101,7 +101,7 @@ public final class Master implements Service {
   /// @param machine the state machine that `log` is applied to
   public Master(
       EventLoop loop,
-      Network network,
+      RpcTransport network,
       ReplicatedLog log,
       MasterStateMachine machine,
       Settings settings) {
@@ -114,21 +114,21 @@ public final class Master implements Service {
 
   /// Sets a backup to restore if this master becomes the leader with an empty state. Call before
   /// [#start].
-  public void restoreFrom(MetadataBackup given) {
-    backup = given;
+  public void restoreFrom(MetadataBackup source) {
+    backup = source;
   }
 
   /// Starts the master, which runs until its loop stops. May be called from any thread.
   public void start() {
     loop.execute(this::tick);
-    loop.execute(this::askWhetherLeaderServes);
+    loop.execute(this::probeLeader);
   }
 
   @Override
-  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     long start = loop.nanos();
-    var reply = Futures.recover(ask(it -> it.handle(from, request)), why -> stale(request, why));
-    loop.when(
+    var reply = ClusterFutures.recover(dispatch(it -> it.handle(from, request)), error -> serveStale(request, error));
+    loop.onComplete(
         reply,
         _ -> {
           requests++;
@@ -140,9 +140,9 @@ public final class Master implements Service {
 
   /// Redeems a join token; idempotent for the same node and key. Fails with `NOT_LEADER` on a
   /// follower, and with `DENIED` if the token is unknown, used, expired or for another role.
-  public CompletableFuture<Enrolled> spendToken(String secretHash, Peer node, String keyHash) {
-    var command = new Command.SpendToken(secretHash, node, keyHash, loop.now());
-    return ask(it -> new Enrollments(it.term()).spend(command)).thenApply(Enrolled.class::cast);
+  public CompletableFuture<EnrolledPeer> redeemToken(String secretHash, PeerIdentity node, String keyHash) {
+    var command = new MetadataCommand.RedeemToken(secretHash, node, keyHash, loop.now());
+    return dispatch(it -> new EnrollmentService(it.term()).redeem(command)).thenApply(EnrolledPeer.class::cast);
   }
 
   /// Returns metrics that are at most 100 ms old. May be called from any thread.
@@ -150,52 +150,52 @@ public final class Master implements Service {
     return metrics;
   }
 
-  private CompletableFuture<Record> ask(
-      Function<Office, CompletableFuture<? extends Record>> question) {
-    followLog();
+  private CompletableFuture<Record> dispatch(
+      Function<LeaderRole, CompletableFuture<? extends Record>> handler) {
+    updateRole();
     if (leader == null) {
       return failedFuture(notLeader());
     }
     var reply = new CompletableFuture<Record>();
-    long number = ++asked;
-    unanswered.put(number, reply);
-    loop.when(
-        question.apply(leader),
-        answer -> {
-          unanswered.remove(number);
-          reply.complete(answer);
+    long number = ++lastRequestId;
+    pendingReplies.put(number, reply);
+    loop.onComplete(
+        handler.apply(leader),
+        response -> {
+          pendingReplies.remove(number);
+          reply.complete(response);
         },
         failure -> {
-          unanswered.remove(number);
+          pendingReplies.remove(number);
           reply.completeExceptionally(failure);
         });
     return reply;
   }
 
-  private CompletableFuture<Record> stale(Request<?> request, ClusterException failure) {
+  private CompletableFuture<Record> serveStale(ClusterRequest<?> request, ClusterException failure) {
     var state = machine.state();
     if (failure.code() != Code.NOT_LEADER) {
       return failedFuture(failure);
     }
     return switch (request) {
       case AdminRequest.ListVolumes list when list.stale() ->
-          completedFuture(Administration.volumes(state, list, true));
-      case AdminRequest.Status status when status.stale() ->
-          completedFuture(new StatusReport(settings, state, log.status()).stale());
+          completedFuture(AdminRequestHandler.volumes(state, list, true));
+      case AdminRequest.GetStatus status when status.stale() ->
+          completedFuture(new ClusterStatusBuilder(settings, state, log.status()).buildStale());
       case FileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
         var page = state.files().list(list.query());
         yield completedFuture(new FilePage(page.files(), page.directories(), page.next(), true));
       }
       case FileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
           completedFuture(
-              new FileRequest.Found(state.files().version(get.id()).orElse(null), true));
+              new FileRequest.VersionReply(state.files().version(get.id()).orElse(null), true));
       default -> failedFuture(failure);
     };
   }
 
   private void tick() {
     loop.schedule(TICK, this::tick);
-    followLog();
+    updateRole();
     var status = log.status();
     if (status.leader() != null && status.term() != loggedTerm) {
       loggedTerm = status.term();
@@ -216,28 +216,28 @@ public final class Master implements Service {
             leader == null ? 0 : leader.heartbeatFailureRatio());
   }
 
-  private void followLog() {
-    long leading = log.leadingTerm();
+  private void updateRole() {
+    long leading = log.leaderTerm();
     confirmed |= isServing();
-    if (!machine.state().isBlank()) {
+    if (!machine.state().isEmpty()) {
       backup = null;
     }
-    if (leading == term && (leader == null || isInOffice(leader))) {
+    if (leading == term && (leader == null || isRoleCurrent(leader))) {
       return;
     }
     stepDown();
     term = leading;
     if (leading != 0) {
-      loop.when(
+      loop.onComplete(
           log.propose(MasterStateMachine.emptyEntry()),
-          tenure -> {
+          leaderEpoch -> {
             if (term == leading && leader == null) {
-              var begun = new Term(loop, network, log, machine.state(), settings, (Long) tenure);
+              var newTerm = new LeaderTerm(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
 
               leader =
                   isRestoring()
-                      ? new Restoration(begun, backup)
-                      : new GuardedLeader(begun, settings, confirmed);
+                      ? new RestoreLeaderRole(newTerm, backup)
+                      : new SafeModeLeaderRole(newTerm, settings, confirmed);
             }
           },
           _ -> {
@@ -249,35 +249,35 @@ public final class Master implements Service {
     }
   }
 
-  private boolean isInOffice(Office office) {
-    return office.term().tenure() == machine.tenure()
-        && (office instanceof Restoration) == isRestoring()
+  private boolean isRoleCurrent(LeaderRole role) {
+    return role.term().leaderEpoch() == machine.leaderEpoch()
+        && (role instanceof RestoreLeaderRole) == isRestoring()
         && !(isServing() && rollbackWitness().isPresent());
   }
 
   /// Whether this master is the leader and its state is confirmed to be current.
   public boolean isServing() {
-    return leader instanceof GuardedLeader guarded && guarded.isServing();
+    return leader instanceof SafeModeLeaderRole guarded && guarded.isServing();
   }
 
   /// Returns the datanode that revealed a rollback of the masters, if any.
   public Optional<String> rollbackWitness() {
-    return new HistoryMarkers(machine.state()).witness();
+    return new HistoryMarkerStore(machine.state()).witness();
   }
 
   /// Checks whether the leader is serving by sending a file request, which fails otherwise.
-  private void askWhetherLeaderServes() {
+  private void probeLeader() {
     if (confirmed) {
       return;
     }
-    loop.schedule(settings.timings().heartbeat(), this::askWhetherLeaderServes);
+    loop.schedule(settings.timings().heartbeat(), this::probeLeader);
     var status = log.status();
     for (var member : status.members()) {
       if (member.node().equals(status.leader()) && !member.node().equals(status.self())) {
-        loop.when(
+        loop.onComplete(
             network.call(
                 member.address(),
-                new FileRequest.GetProperty(HistoryMarkers.WITNESS),
+                new FileRequest.GetProperty(HistoryMarkerStore.WITNESS_KEY),
                 settings.timings().replica()),
             _ -> confirmed = true,
             failure -> LOG.log(Level.DEBUG, "the leader is not serving yet", failure));
@@ -286,7 +286,7 @@ public final class Master implements Service {
   }
 
   private boolean isRestoring() {
-    return machine.state().isLoading() || (backup != null && machine.state().isBlank());
+    return machine.state().isLoading() || (backup != null && machine.state().isEmpty());
   }
 
   private void stepDown() {
@@ -298,16 +298,16 @@ public final class Master implements Service {
     leader = null;
     latencyMillis.reset(); // a follower serves few requests, so the old average would persist
     var failure = notLeader();
-    for (var reply : unanswered.values()) {
+    for (var reply : pendingReplies.values()) {
       loop.execute(() -> reply.completeExceptionally(failure));
     }
-    unanswered.clear();
+    pendingReplies.clear();
   }
 
   /// Creates the error with which a follower redirects to the leader. The leader compares the exact
   /// message to confirm its leadership, so changing the text would cost a log entry per read during
   /// an upgrade.
-  public static ClusterException redirection(String follower, String leaderAddress) {
+  public static ClusterException redirectError(String follower, String leaderAddress) {
     return new ClusterException(
         Code.NOT_LEADER,
         "master " + follower + " is not the leader; try " + leaderAddress,
@@ -318,7 +318,7 @@ public final class Master implements Service {
     var status = log.status();
     for (var member : status.members()) {
       if (member.node().equals(status.leader())) {
-        return redirection(status.self(), member.address());
+        return redirectError(status.self(), member.address());
       }
     }
     return new ClusterException(

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
-import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -26,9 +26,9 @@ import java.util.Arrays;
 /// Confined to the master's event loop.
 public final class MasterStateMachine implements ReplicatedLog.StateMachine {
   private final ClusterState state;
-  private long tenure;
+  private long leaderEpoch;
 
-  public MasterStateMachine(Geometry geometry) {
+  public MasterStateMachine(ExtentGeometry geometry) {
     state = new ClusterState(geometry);
   }
 
@@ -37,23 +37,23 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return state;
   }
 
-  /// Returns the new leader epoch for an empty entry, and an [Outcome] for any other.
+  /// Returns the new leader epoch for an empty entry, and an [MetadataCommandResult] for any other.
   @Override
   public Object apply(byte[] entry) {
     if (entry.length == Long.BYTES) {
-      return ++tenure;
+      return ++leaderEpoch;
     }
-    if (ByteBuffer.wrap(entry).getLong() != tenure) {
-      return new Outcome.Refused(Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
+    if (ByteBuffer.wrap(entry).getLong() != leaderEpoch) {
+      return new MetadataCommandResult.Rejected(Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
     }
-    return state.apply(CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+    return state.apply(MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
   }
 
   @Override
   public void save(OutputStream snapshot) throws IOException {
     var out = new DataOutputStream(snapshot);
-    out.writeLong(tenure);
-    out.writeLong(~tenure);
+    out.writeLong(leaderEpoch);
+    out.writeLong(~leaderEpoch);
     state.save(snapshot);
   }
 
@@ -65,19 +65,19 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
       throw new ClusterException(Code.DAMAGED, "the header of the masters' snapshot is damaged");
     }
     state.load(snapshot);
-    tenure = saved;
+    leaderEpoch = saved;
   }
 
-  long tenure() {
-    return tenure;
+  long leaderEpoch() {
+    return leaderEpoch;
   }
 
   static byte[] emptyEntry() {
     return new byte[Long.BYTES];
   }
 
-  public static byte[] entry(long tenure, Command command) {
-    var bytes = CommandCodec.encode(command);
-    return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(tenure).put(bytes).array();
+  public static byte[] encodeEntry(long leaderEpoch, MetadataCommand command) {
+    var bytes = MetadataCommandCodec.encode(command);
+    return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(leaderEpoch).put(bytes).array();
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.metadata.Census;
+import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Settlement;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.metadata.RestoreReconciler;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A snapshot of the masters' state from which they can be restored. Immutable.
 public final class MetadataBackup {
-  private final Geometry geometry;
+  private final ExtentGeometry geometry;
   private final byte[] image;
-  private final @Nullable List<Enrolled> revoked;
+  private final @Nullable List<EnrolledPeer> revoked;
 
   /// The working disks of each datanode at the time of the backup.
   private final Map<String, List<String>> disks = new TreeMap<>();
@@ -32,7 +32,7 @@ public final class MetadataBackup {
   ///     if the cluster has a new CA, to which old revocations do not apply
   /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
   ///     format or geometry
-  public MetadataBackup(Geometry geometry, byte[] image, @Nullable List<Enrolled> revoked)
+  public MetadataBackup(ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
       throws IOException {
     this.revoked = revoked;
     this.geometry = geometry;
@@ -48,25 +48,25 @@ public final class MetadataBackup {
 
   /// Returns the disks that have failed, or that worked at the time of the backup and are now
   /// missing.
-  public Set<String> absentDisks(DatanodeStatus now) {
-    var absent = new TreeSet<>(disks.getOrDefault(now.node(), List.of()));
-    now.disks().forEach(disk -> absent.add(disk.name()));
-    workingDisks(now).forEach(absent::remove);
+  public Set<String> absentDisks(DatanodeStatus status) {
+    var absent = new TreeSet<>(disks.getOrDefault(status.node(), List.of()));
+    status.disks().forEach(disk -> absent.add(disk.name()));
+    workingDisks(status).forEach(absent::remove);
     return absent;
   }
 
-  /// Reconciles the backup with the datanodes' reports; see [Settlement#settle].
+  /// Reconciles the backup with the datanodes' reports; see [RestoreReconciler#reconcile].
   ///
   /// @throws IOException if the snapshot cannot be loaded
-  public byte[] settle(Census census, int chance, Instant at) throws IOException {
-    census.setRevoked(revoked);
-    return Settlement.settle(geometry, image, census, chance, at);
+  public byte[] reconcile(ReplicaReportSet reportSet, int randomOffset, Instant at) throws IOException {
+    reportSet.setRevoked(revoked);
+    return RestoreReconciler.reconcile(geometry, image, reportSet, randomOffset, at);
   }
 
   private static List<String> workingDisks(DatanodeStatus status) {
     return status.disks().stream()
         .filter(disk -> disk.failure() == null)
-        .map(DatanodeStatus.Disk::name)
+        .map(DatanodeStatus.DiskStatus::name)
         .toList();
   }
 }

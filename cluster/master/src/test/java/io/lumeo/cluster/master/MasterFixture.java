@@ -3,20 +3,20 @@ package io.lumeo.cluster.master;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.master.leader.Term;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLog;
@@ -38,46 +38,46 @@ public final class MasterFixture {
   private final SimulatedLoop loop = new SimulatedLoop(clock, random);
   public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
   public final SimulatedLog log;
-  public final Term term;
+  public final LeaderTerm term;
 
   /// The history that the datanodes report.
-  public DatanodeRequest.SeenHistory history = new DatanodeRequest.SeenHistory(1, 0, 0);
+  public DatanodeRequest.HistoryReply history = new DatanodeRequest.HistoryReply(1, 0, 0);
 
   /// The last session position of each datanode.
-  public final Map<String, DatanodeRequest.Position> positions = new HashMap<>();
+  public final Map<String, DatanodeRequest.SessionPosition> positions = new HashMap<>();
 
   /// The sources of each datanode's last resync.
   public final Map<String, List<String>> syncSources = new HashMap<>();
 
   public MasterFixture() {
-    var member = new ReplicatedLog.Member("m", "m", "m");
-    var machine = new MasterStateMachine(Geometry.STANDARD);
+    var member = new ReplicatedLog.RaftMember("m", "m", "m");
+    var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
     log = new SimulatedLog(clock, random, network, List.of(member));
     var raft = log.start(member, loop, machine);
     passMillis(200);
     long tenure = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));
     var settings =
         new Master.Settings(
-            "cluster", Timings.STANDARD, () -> ProtocolVersion.CURRENT, CommandCodec::since);
+            "cluster", ClusterTimeouts.STANDARD, () -> ProtocolVersion.CURRENT, MetadataCommandCodec::requiredVersion);
     term =
-        new Term(
+        new LeaderTerm(
             loop,
-            network.from("m", new Peer(Peer.Role.MASTER, "m"), loop),
+            network.from("m", new PeerIdentity(PeerIdentity.Role.MASTER, "m"), loop),
             raft,
             machine.state(),
             settings,
             tenure);
     for (var node : List.of("a", "b", "c")) {
       network.listen(node, loop, (_, request) -> answer(node, request));
-      await(term.commit(new Command.Report(status(node, 1), 0, List.of())));
+      await(term.commit(new MetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
     }
-    var options = new VolumeChange.Options(3, 2, false, null, false);
-    var create = new VolumeChange.Create("v", "v", 1 << 20, options, new TreeSet<>());
-    await(term.commit(new Command.ChangeVolumes("create", create, Instant.EPOCH)));
+    var options = new ClusterVolumeChange.Options(3, 2, false, null, false);
+    var create = new ClusterVolumeChange.Create("v", "v", 1 << 20, options, new TreeSet<>());
+    await(term.commit(new MetadataCommand.ChangeVolumes("create", create, Instant.EPOCH)));
   }
 
   public static DatanodeStatus status(String node, long incarnation) {
-    var disk = new DatanodeStatus.Disk("disk", false, 1L << 40, 0, null);
+    var disk = new DatanodeStatus.DiskStatus("disk", false, 1L << 40, 0, null);
     return new DatanodeStatus(node, node, node, "zone", incarnation, 1, 0, List.of(disk), null);
   }
 
@@ -102,7 +102,7 @@ public final class MasterFixture {
     assertThat(future).isDone();
   }
 
-  private CompletableFuture<Record> answer(String node, Request<?> request) {
+  private CompletableFuture<Record> answer(String node, ClusterRequest<?> request) {
     if (request instanceof DatanodeRequest.Ping(var other)
         && other != null
         && network.isCut(node, other)) {
@@ -111,16 +111,16 @@ public final class MasterFixture {
     return CompletableFuture.completedFuture(
         switch (request) {
           case DatanodeRequest.CheckHistory _ -> history;
-          case DatanodeRequest.Prepare(var extents) ->
-              new DatanodeRequest.Prepared(
+          case DatanodeRequest.PrepareReplicas(var extents) ->
+              new DatanodeRequest.PrepareReply(
                   List.of(
                       new DatanodeRequest.PrepareResult(
                           extents.getFirst().pid(), null, positions.get(node))));
-          case DatanodeRequest.Sync sync -> {
+          case DatanodeRequest.Resync sync -> {
             syncSources.put(node, sync.sources());
-            yield new DatanodeRequest.SyncProgress(true, 0, 0);
+            yield new DatanodeRequest.ResyncProgress(true, 0, 0);
           }
-          default -> Done.DONE;
+          default -> Ack.OK;
         });
   }
 }

@@ -3,35 +3,35 @@ package io.lumeo.cluster.master;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class MasterStateMachineTest {
-  private final MasterStateMachine machine = new MasterStateMachine(Geometry.STANDARD);
+  private final MasterStateMachine machine = new MasterStateMachine(ExtentGeometry.STANDARD);
 
   @Test
-  void whatAnEarlierLeaderProposedIsRefusedEvenAfterARestart() throws IOException {
-    var command = new Command.SetRepair(true, 0);
+  void rejectsProposalsOfEarlierLeaderEvenAfterRestart() throws IOException {
+    var command = new MetadataCommand.SetRepair(true, 0);
     long earlier = (Long) machine.apply(MasterStateMachine.emptyEntry());
     long later = (Long) machine.apply(MasterStateMachine.emptyEntry());
-    var restarted = new MasterStateMachine(Geometry.STANDARD);
+    var restarted = new MasterStateMachine(ExtentGeometry.STANDARD);
     restarted.load(new ByteArrayInputStream(saved()));
 
-    assertThat(restarted.apply(MasterStateMachine.entry(earlier, command)))
-        .isInstanceOf(Outcome.Refused.class);
-    assertThat(restarted.state().rebalancing()).isFalse();
-    assertThat(restarted.apply(MasterStateMachine.entry(later, command)))
-        .isInstanceOf(Outcome.Applied.class);
+    assertThat(restarted.apply(MasterStateMachine.encodeEntry(earlier, command)))
+        .isInstanceOf(MetadataCommandResult.Rejected.class);
+    assertThat(restarted.state().isRebalancing()).isFalse();
+    assertThat(restarted.apply(MasterStateMachine.encodeEntry(later, command)))
+        .isInstanceOf(MetadataCommandResult.Applied.class);
   }
 
   @Test
-  void noByteOfASnapshotChangesUnnoticed() throws IOException {
+  void detectsCorruptionOfAnySnapshotByte() throws IOException {
     for (int at = 0; at < saved().length; at++) {
       var bytes = saved();
       bytes[at] ^= 1;

@@ -1,34 +1,34 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.metadata.codec.StateImage;
-import io.lumeo.cluster.metadata.placement.Balance;
-import io.lumeo.cluster.metadata.placement.Placement;
-import io.lumeo.cluster.metadata.restore.BackupRules;
-import io.lumeo.cluster.metadata.restore.FoundExtents;
-import io.lumeo.cluster.metadata.restore.Losses;
-import io.lumeo.cluster.metadata.rules.Decisions;
-import io.lumeo.cluster.metadata.rules.Membership;
-import io.lumeo.cluster.metadata.rules.VolumeChanges;
-import io.lumeo.cluster.metadata.space.Forecast;
-import io.lumeo.cluster.metadata.space.SpaceScan;
+import io.lumeo.cluster.metadata.codec.MetadataSnapshotCodec;
+import io.lumeo.cluster.metadata.placement.RebalancePlanner;
+import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
+import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
+import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
+import io.lumeo.cluster.metadata.restore.LostExtentHandler;
+import io.lumeo.cluster.metadata.rules.MetadataCommandDispatcher;
+import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
+import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
+import io.lumeo.cluster.metadata.space.SpaceImpactEstimator;
+import io.lumeo.cluster.metadata.space.SpaceScanner;
 import io.lumeo.cluster.metadata.stripes.StripeRow;
-import io.lumeo.cluster.metadata.tables.Invariants;
-import io.lumeo.cluster.metadata.tables.NodeRow;
-import io.lumeo.cluster.metadata.tables.PidSet;
-import io.lumeo.cluster.metadata.tables.Tables;
-import io.lumeo.cluster.metadata.tables.Views;
-import io.lumeo.cluster.metadata.tables.VolumeRow;
+import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentIdSet;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.cluster.protocol.status.Enrolled;
-import io.lumeo.cluster.protocol.status.Explanation;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.IOException;
@@ -52,16 +52,16 @@ import org.jspecify.annotations.Nullable;
 /// pid, volumes by uuid, datanodes by id. Unless noted, they do not scan all extents. Lists for an
 /// unknown volume or datanode are empty. Not thread-safe.
 public final class ClusterState {
-  private Tables tables;
+  private MetadataTables tables;
 
-  public ClusterState(Geometry geometry) {
-    tables = new Tables(geometry);
+  public ClusterState(ExtentGeometry geometry) {
+    tables = new MetadataTables(geometry);
   }
 
   /// Applies a command or refuses it.
-  public Outcome apply(Command command) {
-    var outcome = new Decisions(tables).apply(command);
-    tables = Objects.requireNonNullElse(tables.backups.successor, tables);
+  public MetadataCommandResult apply(MetadataCommand command) {
+    var outcome = new MetadataCommandDispatcher(tables).apply(command);
+    tables = Objects.requireNonNullElse(tables.backups.replacement, tables);
     return outcome;
   }
 
@@ -69,7 +69,7 @@ public final class ClusterState {
   ///
   /// @throws IOException if the stream cannot be written
   public void save(OutputStream out) throws IOException {
-    StateImage.write(tables, out);
+    MetadataSnapshotCodec.write(tables, out);
   }
 
   /// Replaces the state with a snapshot. On failure the state is unchanged.
@@ -77,46 +77,46 @@ public final class ClusterState {
   /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
   ///     `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
-    tables = StateImage.read(tables.geometry, in);
+    tables = MetadataSnapshotCodec.read(tables.geometry, in);
   }
 
   /// Checks the entire state and returns the violated invariants; empty unless there is a bug.
-  public List<String> violations() {
-    return new Invariants(tables).violations();
+  public List<String> invariantViolations() {
+    return new MetadataInvariantChecker(tables).violations();
   }
 
-  public Geometry geometry() {
+  public ExtentGeometry geometry() {
     return tables.geometry;
   }
 
   /// Returns the index of the last applied command.
-  public long lastDecision() {
-    return tables.decision;
+  public long lastCommandIndex() {
+    return tables.commandIndex;
   }
 
-  public FileState files() {
-    return new FileState(tables);
+  public FileMetadataView files() {
+    return new FileMetadataView(tables);
   }
 
   // Volumes and leases
 
   /// Finds a volume or snapshot by uuid, or else by name.
-  public Optional<Volume> volume(String uuidOrName) {
+  public Optional<VolumeMetadata> volume(String uuidOrName) {
     return Optional.ofNullable(tables.find(uuidOrName)).map(row -> row.volume);
   }
 
   /// Like [#volume], with space usage and replication status.
   public Optional<VolumeInfo> volumeInfo(String uuidOrName) {
-    return Optional.ofNullable(tables.find(uuidOrName)).map(views()::info);
+    return Optional.ofNullable(tables.find(uuidOrName)).map(mapper()::info);
   }
 
   /// A page of volumes and snapshots, without the hidden ones.
   public List<VolumeInfo> volumes(@Nullable String afterUuid, int limit) {
     var rest = afterUuid == null ? tables.volumes : tables.volumes.tailMap(afterUuid, false);
     return rest.values().stream()
-        .filter(row -> !Segment.isHidden(row.uuid()))
+        .filter(row -> !FileSegment.isHidden(row.uuid()))
         .limit(limit)
-        .map(views()::info)
+        .map(mapper()::info)
         .toList();
   }
 
@@ -124,26 +124,26 @@ public final class ClusterState {
     return tables.volumes.size();
   }
 
-  /// Returns the number of [Command.ChangeVolumes] applied so far.
-  public long volumeChanges() {
-    return tables.volumeChanges;
+  /// Returns the number of [MetadataCommand.ChangeVolumes] applied so far.
+  public long volumeChangeCount() {
+    return tables.volumeChangeCount;
   }
 
   /// Returns the slots of a volume's extent table, starting at `first`.
-  public List<Slot> slots(String uuid, int first, int limit) {
-    return page(uuid, first, limit, views()::slot);
+  public List<ExtentSlot> slots(String uuid, int first, int limit) {
+    return page(uuid, first, limit, mapper()::slot);
   }
 
   /// Like [#slots], with details for display.
   public List<AdminRequest.ExtentInfo> extentInfos(String uuid, int first, int limit) {
-    return page(uuid, first, limit, views()::extentInfo);
+    return page(uuid, first, limit, mapper()::extentInfo);
   }
 
-  public Optional<Slot> slot(String uuid, int index) {
+  public Optional<ExtentSlot> slot(String uuid, int index) {
     return slots(uuid, index, 1).stream().findFirst();
   }
 
-  public Optional<Holder> lease(String uuid) {
+  public Optional<LeaseHolder> lease(String uuid) {
     return Optional.ofNullable(tables.leases.get(uuid));
   }
 
@@ -155,19 +155,19 @@ public final class ClusterState {
     return row == null ? 0 : row.resumableEpoch;
   }
 
-  public List<Holder> leases() {
+  public List<LeaseHolder> leases() {
     return List.copyOf(tables.leases.values());
   }
 
   /// Returns the uuids of the volumes that must be drained because the change reads their content.
-  public SortedSet<String> volumesToDrain(VolumeChange change) {
-    return VolumeChanges.sources(tables, change);
+  public SortedSet<String> volumesToDrain(ClusterVolumeChange change) {
+    return VolumeChangeHandler.sources(tables, change);
   }
 
   // Extents
 
-  public Optional<Extent> extent(long pid) {
-    return Optional.ofNullable(tables.extents.get(pid)).map(views()::extent);
+  public Optional<ExtentMetadata> extent(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).map(mapper()::extent);
   }
 
   public int extentCount() {
@@ -176,54 +176,54 @@ public final class ClusterState {
 
   /// Returns a volume's extents that are open, recovering or have a pending generation, including
   /// uncommitted children. The volume is drained when there are none.
-  public List<Extent> activeExtents(String uuid) {
+  public List<ExtentMetadata> activeExtents(String uuid) {
     var row = tables.volumes.get(uuid);
     return row == null ? List.of() : extents(row.active, 0, Integer.MAX_VALUE);
   }
 
   /// A page of the open extents of all volumes.
-  public List<Extent> openExtents(long afterPid, int limit) {
-    return extents(tables.ledger.open, afterPid, limit);
+  public List<ExtentMetadata> openExtents(long afterPid, int limit) {
+    return extents(tables.accounting.open, afterPid, limit);
   }
 
   /// A page of the recovering extents of all volumes.
-  public List<Extent> recoveringExtents(long afterPid, int limit) {
-    return extents(tables.ledger.recovering, afterPid, limit);
+  public List<ExtentMetadata> recoveringExtents(long afterPid, int limit) {
+    return extents(tables.accounting.recovering, afterPid, limit);
   }
 
   /// A page of the extents that are located on a datanode.
-  public List<Extent> extentsOn(String node, long afterPid, int limit) {
+  public List<ExtentMetadata> extentsOn(String node, long afterPid, int limit) {
     var row = tables.nodes.get(node);
     return row == null ? List.of() : extents(row.located, afterPid, limit);
   }
 
   /// Returns a page of the extents whose current replica on a datanode has not yet confirmed
-  /// [Extent#provisioned].
-  public List<Extent> extentsToProvision(String node, long afterPid, int limit) {
+  /// [ExtentMetadata#provisionIndex].
+  public List<ExtentMetadata> extentsToProvision(String node, long afterPid, int limit) {
     var row = tables.nodes.get(node);
-    return row == null ? List.of() : extents(row.disobedient, afterPid, limit);
+    return row == null ? List.of() : extents(row.provisionPending, afterPid, limit);
   }
 
   /// Whether a datanode must keep its replica. If not, the replica may be deleted with
-  /// [#lastDecision]. A pid that was never allocated is kept, because the datanode may be ahead of
+  /// [#lastCommandIndex]. A pid that was never allocated is kept, because the datanode may be ahead of
   /// restored masters.
-  public boolean isWanted(long pid, String node) {
+  public boolean shouldKeepReplica(long pid, String node) {
     var extent = tables.extents.get(pid);
     var row = tables.nodes.get(node);
     return extent == null
-        ? pid > tables.lastPid || tables.backups.keeps(pid, node)
-        : row != null && extent.placeOf(row) >= 0;
+        ? pid > tables.lastPid || tables.backups.shouldKeep(pid, node)
+        : row != null && extent.replicaIndex(row) >= 0;
   }
 
   /// The nearest ancestor that still exists, with which an extent may share blocks.
-  public Optional<Extent> parent(long pid) {
-    return Optional.ofNullable(tables.extents.get(pid)).map(row -> row.parent).map(views()::extent);
+  public Optional<ExtentMetadata> parent(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).map(row -> row.parent).map(mapper()::extent);
   }
 
   /// Returns the extents that have this extent as their [#parent].
-  public List<Extent> children(long pid) {
+  public List<ExtentMetadata> children(long pid) {
     var row = tables.extents.get(pid);
-    return row == null ? List.of() : Arrays.stream(row.children).map(views()::extent).toList();
+    return row == null ? List.of() : Arrays.stream(row.children).map(mapper()::extent).toList();
   }
 
   // Repair
@@ -231,8 +231,8 @@ public final class ClusterState {
   /// Returns the extents that need repair, most at risk first, and those without a source last. A
   /// replica is healthy if it is current and its datanode is either up and in service, or in
   /// maintenance. Extents that were never opened hold no data and are moved by the scan instead.
-  public List<Extent> extentsToRepair(int limit) {
-    var found = new ArrayList<Extent>();
+  public List<ExtentMetadata> extentsToRepair(int limit) {
+    var found = new ArrayList<ExtentMetadata>();
     for (int upReplicas : new int[] {1, 2, 3, 0}) {
       found.addAll(extentsToRepair(upReplicas, 0, limit - found.size()));
     }
@@ -242,60 +242,60 @@ public final class ClusterState {
   /// Returns a page of the extents that need repair and have this many current replicas up.
   ///
   /// @param upReplicas 0 to 3, where 3 means three or more
-  public List<Extent> extentsToRepair(int upReplicas, long afterPid, int limit) {
-    return extents(tables.ledger.toRepair.get(upReplicas), afterPid, limit);
+  public List<ExtentMetadata> extentsToRepair(int upReplicas, long afterPid, int limit) {
+    return extents(tables.accounting.toRepair.get(upReplicas), afterPid, limit);
   }
 
   /// Returns the number of extents with fewer current replicas up than their target.
   public int degradedExtents() {
-    return tables.ledger.degraded;
+    return tables.accounting.degraded;
   }
 
   /// Returns the number of extents with no current replica up.
   public int unavailableExtents() {
-    return tables.ledger.unavailable;
+    return tables.accounting.unavailable;
   }
 
   /// Returns the first volumes and snapshots with an unreadable extent. Scans their extent tables.
   ///
-  /// @param gone extents whose replicas are missing although their datanodes are up
-  public List<Volume> unreadableVolumes(Set<Long> gone, int limit) {
-    var losses = new Losses(tables);
+  /// @param missingPids extents whose replicas are missing although their datanodes are up
+  public List<VolumeMetadata> unreadableVolumes(Set<Long> missingPids, int limit) {
+    var lostExtents = new LostExtentHandler(tables);
     return tables.volumes.values().stream()
-        .filter(row -> losses.unreadable(row, gone).findAny().isPresent())
+        .filter(row -> lostExtents.unreadableSlots(row, missingPids).findAny().isPresent())
         .limit(limit)
         .map(row -> row.volume)
         .toList();
   }
 
   /// Returns a volume's unreadable extents in slot order; see [#unreadableVolumes].
-  public List<AdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> gone) {
+  public List<AdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> missingPids) {
     var row = tables.volumes.get(uuid);
     return row == null
         ? List.of()
-        : new Losses(tables)
-            .unreadable(row, gone)
-            .mapToObj(slot -> views().extentInfo(row, slot))
+        : new LostExtentHandler(tables)
+            .unreadableSlots(row, missingPids)
+            .mapToObj(slot -> mapper().extentInfo(row, slot))
             .toList();
   }
 
   /// Chooses the best datanode for an additional replica, among those that do not have the extent.
-  public Target placeReplica(long pid, Set<String> avoid) {
+  public PlacementResult placeReplica(long pid, Set<String> avoid) {
     var row = tables.extents.get(pid);
     return row == null
-        ? new Target.None("the extent has been deleted")
-        : new Placement(tables).further(row, avoid);
+        ? new PlacementResult.None("the extent has been deleted")
+        : new ReplicaPlacementPolicy(tables).forAdditionalReplica(row, avoid);
   }
 
   /// One reason for each reserved, unwritten extent that the scan cannot move off a decommissioning
   /// datanode. Examines the first `limit` extents of each such datanode.
   public List<String> blockedReservations(int limit) {
-    var placement = new Placement(tables);
+    var placement = new ReplicaPlacementPolicy(tables);
     var reasons = new ArrayList<String>();
     for (var node : tables.nodes.values()) {
       if (node.mode == NodeMode.DECOMMISSIONING) {
         for (var extent : tables.rows(node.located, 0, limit)) {
-          placement.reservationObstacle(extent, node).ifPresent(reasons::add);
+          placement.reservationBlockReason(extent, node).ifPresent(reasons::add);
         }
       }
     }
@@ -306,29 +306,29 @@ public final class ClusterState {
   /// replica on a datanode in service still awaits its resync.
   public Optional<String> surplusReplica(long pid) {
     return Optional.ofNullable(tables.extents.get(pid))
-        .map(new Balance(tables)::surplus)
-        .map(NodeRow::id);
+        .map(new RebalancePlanner(tables)::chooseSurplusReplica)
+        .map(DatanodeRow::id);
   }
 
   /// Returns the next rebalance move; call it after the previous move has finished. Empty once all
   /// datanodes are within 5 percentage points of utilization, or if no move would help.
-  public Optional<Move> nextMove() {
-    return new Balance(tables).nextMove();
+  public Optional<ReplicaMove> nextMove() {
+    return new RebalancePlanner(tables).nextMove();
   }
 
   /// Scans up to `limit` extents after `afterPid` for replicas that could be spread over more zones
   /// or hosts.
-  public Crowded crowdedExtents(long afterPid, int limit) {
-    return new Balance(tables).crowded(afterPid, limit);
+  public PlacementViolationPage findPlacementViolations(long afterPid, int limit) {
+    return new RebalancePlanner(tables).findPlacementViolations(afterPid, limit);
   }
 
   /// Returns a move that spreads an extent's replicas over more zones or hosts, if one is possible
   /// now.
-  public Optional<Move> spread(long pid) {
-    return Optional.ofNullable(tables.extents.get(pid)).flatMap(new Balance(tables)::spread);
+  public Optional<ReplicaMove> findSpreadMove(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).flatMap(new RebalancePlanner(tables)::findSpreadMove);
   }
 
-  public boolean rebalancing() {
+  public boolean isRebalancing() {
     return tables.repair.rebalancing();
   }
 
@@ -343,44 +343,44 @@ public final class ClusterState {
   ///
   /// @return the revocation count for the node's certificate
   /// @throws ClusterException `DENIED` if the command would be rejected
-  public int checkToken(Command.SpendToken command) throws ClusterException {
-    new Membership(tables).goodToken(command);
+  public int checkToken(MetadataCommand.RedeemToken command) throws ClusterException {
+    new MembershipCommandHandler(tables).validateToken(command);
     return tables.enrolled.getOrDefault(command.node(), 0);
   }
 
   /// Returns the peers that have joined with a token or were revoked, sorted by role and id.
-  public List<Enrolled> enrolled() {
+  public List<EnrolledPeer> enrolledPeers() {
     return tables.enrolled.entrySet().stream()
-        .map(each -> new Enrolled(each.getKey(), each.getValue()))
+        .map(each -> new EnrolledPeer(each.getKey(), each.getValue()))
         .toList();
   }
 
-  public StripeQueries stripes() {
-    return new StripeQueries(tables);
+  public StripeMetadataView stripes() {
+    return new StripeMetadataView(tables);
   }
 
   // Datanodes and space
 
-  public Optional<Node> node(String id) {
-    return Optional.ofNullable(tables.nodes.get(id)).map(NodeRow::view);
+  public Optional<DatanodeMetadata> node(String id) {
+    return Optional.ofNullable(tables.nodes.get(id)).map(DatanodeRow::view);
   }
 
-  public List<Node> nodes() {
-    return tables.nodes.values().stream().map(NodeRow::view).toList();
+  public List<DatanodeMetadata> nodes() {
+    return tables.nodes.values().stream().map(DatanodeRow::view).toList();
   }
 
   /// Returns the status and space usage of each datanode.
-  public List<ClusterStatus.Datanode> datanodes() {
-    return tables.nodes.values().stream().map(views()::datanode).toList();
+  public List<ClusterStatus.DatanodeInfo> datanodes() {
+    return tables.nodes.values().stream().map(mapper()::datanode).toList();
   }
 
   /// Returns the total space usage of all datanodes.
-  public ClusterStatus.Space space() {
-    return views().space(tables.nodes.values());
+  public ClusterStatus.SpaceUsage space() {
+    return mapper().space(tables.nodes.values());
   }
 
-  public Optional<ClusterStatus.Space> space(String node) {
-    return Optional.ofNullable(tables.nodes.get(node)).map(row -> views().space(List.of(row)));
+  public Optional<ClusterStatus.SpaceUsage> space(String node) {
+    return Optional.ofNullable(tables.nodes.get(node)).map(row -> mapper().space(List.of(row)));
   }
 
   /// Returns the space allocated or promised to thick extents on a datanode, written or not; 0 for
@@ -390,28 +390,28 @@ public final class ClusterState {
     return row == null ? 0 : row.space.reservedBytes();
   }
 
-  /// Whether a [Command.Scan] might change anything.
-  public boolean scanIsDue() {
-    return new SpaceScan(tables).isDue();
+  /// Whether a [MetadataCommand.ScanSpace] might change anything.
+  public boolean isScanDue() {
+    return new SpaceScanner(tables).isDue();
   }
 
-  /// Whether the last [Command.Scan] reached its work limit and must be continued.
-  public boolean scanIsUnfinished() {
+  /// Whether the last [MetadataCommand.ScanSpace] reached its work limit and must be continued.
+  public boolean isScanUnfinished() {
     return tables.scanUnfinished;
   }
 
   /// Explains a volume's space usage and the effect of possible changes.
   ///
   /// @throws ClusterException `NOT_FOUND` if the volume does not exist
-  public Explanation explain(String uuidOrName) throws ClusterException {
-    return new Forecast(tables).explain(uuidOrName);
+  public VolumeSpaceBreakdown explain(String uuidOrName) throws ClusterException {
+    return new SpaceImpactEstimator(tables).explain(uuidOrName);
   }
 
   /// Estimates the effect of a change on space usage, assuming that its volumes are drained.
   ///
   /// @throws ClusterException if the change would be rejected
-  public Explanation.Effect preview(VolumeChange change) throws ClusterException {
-    return new Forecast(tables).preview(change);
+  public VolumeSpaceBreakdown.SpaceEffect preview(ClusterVolumeChange change) throws ClusterException {
+    return new SpaceImpactEstimator(tables).preview(change);
   }
 
   // Backups
@@ -429,7 +429,7 @@ public final class ClusterState {
       return null;
     }
     int slot =
-        row.unborn.entrySet().stream()
+        row.pendingChildren.entrySet().stream()
             .filter(it -> it.getValue().pid == pid)
             .map(Map.Entry::getKey)
             .findAny()
@@ -439,27 +439,27 @@ public final class ClusterState {
 
   /// Returns the referenced extents that hold data, except fragments of unfinished stripes. Scans
   /// all extents.
-  public List<Extent> writtenExtents() {
+  public List<ExtentMetadata> writtenExtents() {
     return tables.extents.all().stream()
-        .filter(row -> row.generation > 0 && row.referrers > 0)
+        .filter(row -> row.generation > 0 && row.refCount > 0)
         .filter(row -> Optional.ofNullable(row.stripe()).map(StripeRow::original).isEmpty())
-        .map(views()::extent)
+        .map(mapper()::extent)
         .toList();
   }
 
-  /// Returns the id of the backup that holds extents through [Command.Freeze].
+  /// Returns the id of the backup that holds extents through [MetadataCommand.FreezeExtents].
   public Optional<String> dataBackup() {
-    return Optional.ofNullable(tables.backups.holder);
+    return Optional.ofNullable(tables.backups.activeBackup);
   }
 
   /// Whether the state has never had a datanode or volume, so that a backup may replace it.
-  public boolean isBlank() {
-    return new BackupRules(tables).isBlank();
+  public boolean isEmpty() {
+    return new BackupCommandHandler(tables).isStateEmpty();
   }
 
-  /// Whether a [Command.LoadState] is in progress.
+  /// Whether a [MetadataCommand.LoadState] is in progress.
   public boolean isLoading() {
-    return !tables.backups.loaded.isEmpty();
+    return !tables.backups.loadedParts.isEmpty();
   }
 
   /// Whether the state was restored from a backup.
@@ -473,12 +473,12 @@ public final class ClusterState {
   }
 
   /// Returns the number of orphan extents left by a restore.
-  public int foundExtents() {
-    return tables.backups.found.size();
+  public int orphanExtentCount() {
+    return tables.backups.orphans.size();
   }
 
   /// Returns the report of the last restore; empty unless [#isRestored].
-  public Optional<RestoreReport> restoreReport(List<String> latecomers) {
+  public Optional<RestoreReport> restoreReport(List<String> staleDatanodes) {
     var backups = tables.backups;
     return Optional.ofNullable(backups.restoredAt)
         .map(at ->
@@ -486,23 +486,23 @@ public final class ClusterState {
                 at,
                 List.of(),
                 List.copyOf(backups.admitted),
-                List.copyOf(backups.changed),
+                List.copyOf(backups.changedVolumes),
                 List.copyOf(backups.missingFiles),
-                new FoundExtents(tables).list(),
-                latecomers,
+                new OrphanExtentHandler(tables).list(),
+                staleDatanodes,
                 tables.files.suspendedKeys()));
   }
 
-  private Views views() {
-    return new Views(tables);
+  private MetadataRowMapper mapper() {
+    return new MetadataRowMapper(tables);
   }
 
-  private List<Extent> extents(PidSet pids, long afterPid, int limit) {
-    return tables.rows(pids, afterPid, limit).stream().map(views()::extent).toList();
+  private List<ExtentMetadata> extents(ExtentIdSet pids, long afterPid, int limit) {
+    return tables.rows(pids, afterPid, limit).stream().map(mapper()::extent).toList();
   }
 
   private <T> List<T> page(
-      String uuid, int first, int limit, BiFunction<VolumeRow, Integer, T> view) {
+      String uuid, int first, int limit, BiFunction<ClusterVolumeRow, Integer, T> view) {
     var row = tables.volumes.get(uuid);
     if (row == null || first < 0) {
       return List.of();

@@ -34,33 +34,33 @@ class LogFormatTest {
   }
 
   @Test
-  void theEntriesAreThoseThatWereRecordedForThisVersion() throws IOException {
+  void entriesMatchRecordingOfCurrentVersion() throws IOException {
     assertEquals(
         recorded(CURRENT, "entry"),
-        RecordSamples.of(Command.class).stream().map(LogFormatTest::entry).toList(),
+        RecordSamples.of(MetadataCommand.class).stream().map(LogFormatTest::entry).toList(),
         "the log has changed: raise ProtocolVersion.CURRENT unless it was never released, and record it with -Drewrite=true");
   }
 
   /// They must also encode identically, for masters that still run that version.
   @Test
-  void theEntriesOfEveryVersionAreReadAsTheyWereMeant() throws IOException {
+  void decodesEntriesOfEveryVersion() throws IOException {
     for (var version : versions()) {
       for (var entry : recorded(version, "entry")) {
-        var command = CommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
+        var command = MetadataCommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
         assertEquals(entry, entry(command), "an entry of " + version);
-        assertFalse(version.isBefore(CommandCodec.since(command)), entry);
+        assertFalse(version.isBefore(MetadataCommandCodec.requiredVersion(command)), entry);
       }
     }
   }
 
   @Test
-  void noKindOfCommandPassesForOlderThanItIs() throws IOException {
-    for (var command : RecordSamples.of(Command.class)) {
+  void everyCommandDeclaresItsRequiredVersion() throws IOException {
+    for (var command : RecordSamples.of(MetadataCommand.class)) {
       var kind = command.getClass().getSimpleName() + " ";
       assertTrue(
-          recorded(CommandCodec.since(command), "entry").stream()
+          recorded(MetadataCommandCodec.requiredVersion(command), "entry").stream()
               .anyMatch(entry -> entry.startsWith(kind)),
-          "CommandCodec.since is wrong about " + kind);
+          "MetadataCommandCodec.since is wrong about " + kind);
     }
   }
 
@@ -69,24 +69,24 @@ class LogFormatTest {
     for (var version : versions()) {
       var state = new ClusterState(TINY);
       state.load(new ByteArrayInputStream(HEX.parseHex(recorded(version, "state").getFirst())));
-      assertEquals(List.of(), state.violations());
+      assertEquals(List.of(), state.invariantViolations());
       assertEquals(recorded(version, "holds"), contents(state), "the snapshot of " + version);
     }
   }
 
   private static List<String> record() throws IOException {
     var lines = new ArrayList<String>();
-    RecordSamples.of(Command.class).forEach(command -> lines.add("entry " + entry(command)));
+    RecordSamples.of(MetadataCommand.class).forEach(command -> lines.add("entry " + entry(command)));
     var state = new ClusterState(TINY);
-    var commands = new RandomCommands(new Random(1), state);
+    var commands = new RandomCommandGenerator(new Random(1), state);
     IntStream.range(0, 300).forEach(_ -> state.apply(commands.next()));
     lines.add("state " + HEX.formatHex(ModelCluster.image(state)));
     contents(state).forEach(line -> lines.add("holds " + line));
     return lines;
   }
 
-  private static String entry(Command command) {
-    return command.getClass().getSimpleName() + " " + HEX.formatHex(CommandCodec.encode(command));
+  private static String entry(MetadataCommand command) {
+    return command.getClass().getSimpleName() + " " + HEX.formatHex(MetadataCommandCodec.encode(command));
   }
 
   private static List<String> contents(ClusterState state) {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// A cluster state with model datanodes, and a leader and gateway that never fail. A volume's uuid
 /// is `#` followed by its name.
 public final class ModelCluster {
-  public static final Geometry TINY = new Geometry(4096, 4);
+  public static final ExtentGeometry TINY = new ExtentGeometry(4096, 4);
   public static final long BLOCK = TINY.blockBytes();
   public static final long EXTENT = TINY.extentBytes();
 
@@ -30,12 +30,12 @@ public final class ModelCluster {
   final TreeMap<String, ModelDatanode> nodes = new TreeMap<>();
   private long counter;
 
-  public ModelCluster(Geometry geometry) {
+  public ModelCluster(ExtentGeometry geometry) {
     state = new ClusterState(geometry);
   }
 
   /// Creates a cluster with datanodes `d1`, `d2`, … on separate hosts.
-  public static ModelCluster of(Geometry geometry, int datanodes, int extentsEach) {
+  public static ModelCluster of(ExtentGeometry geometry, int datanodes, int extentsEach) {
     var cluster = new ModelCluster(geometry);
     for (int n = 1; n <= datanodes; n++) {
       cluster.addNode("d" + n, "h" + n, "z", extentsEach);
@@ -43,25 +43,25 @@ public final class ModelCluster {
     return cluster;
   }
 
-  public static VolumeChange.Options options(int replicas, boolean thick) {
-    return new VolumeChange.Options(replicas, 1, thick, null, false);
+  public static ClusterVolumeChange.Options options(int replicas, boolean thick) {
+    return new ClusterVolumeChange.Options(replicas, 1, thick, null, false);
   }
 
-  public static VolumeChange create(String name, long sizeBytes, VolumeChange.Options options) {
-    return new VolumeChange.Create("#" + name, name, sizeBytes, options, new TreeSet<>());
+  public static ClusterVolumeChange create(String name, long sizeBytes, ClusterVolumeChange.Options options) {
+    return new ClusterVolumeChange.Create("#" + name, name, sizeBytes, options, new TreeSet<>());
   }
 
-  public static VolumeChange snapshot(String of, String name) {
-    return new VolumeChange.Snapshot(
-        List.of(new VolumeChange.SnapshotOf("#" + of, "#" + name, name, new TreeSet<>())));
+  public static ClusterVolumeChange snapshot(String of, String name) {
+    return new ClusterVolumeChange.Snapshot(
+        List.of(new ClusterVolumeChange.SnapshotSpec("#" + of, "#" + name, name, new TreeSet<>())));
   }
 
-  public static VolumeChange cloneOf(String of, String name, @Nullable Boolean thick) {
-    return new VolumeChange.Clone("#" + of, "#" + name, name, thick, new TreeSet<>());
+  public static ClusterVolumeChange cloneOf(String of, String name, @Nullable Boolean thick) {
+    return new ClusterVolumeChange.Clone("#" + of, "#" + name, name, thick, new TreeSet<>());
   }
 
-  static VolumeChange trash(String name, boolean trashed) {
-    return new VolumeChange.Update("#" + name, null, List.of(), List.of(), trashed, null);
+  static ClusterVolumeChange trash(String name, boolean trashed) {
+    return new ClusterVolumeChange.Update("#" + name, null, List.of(), List.of(), trashed, null);
   }
 
   static byte[] image(ClusterState state) {
@@ -78,7 +78,7 @@ public final class ModelCluster {
     var geometry = state.geometry();
     var node = new ModelDatanode(id, host, zone, geometry, extents * geometry.extentBytes());
     nodes.put(id, node);
-    apply(node.report(state.lastDecision()));
+    apply(node.report(state.lastCommandIndex()));
     return node;
   }
 
@@ -86,46 +86,46 @@ public final class ModelCluster {
     return Objects.requireNonNull(nodes.get(id));
   }
 
-  public Outcome.Applied apply(Command command) {
-    var outcome = state.apply(CommandCodec.decode(CommandCodec.encode(command)));
-    var applied = assertInstanceOf(Outcome.Applied.class, outcome, outcome::toString);
-    assertEquals(List.of(), state.violations());
+  public MetadataCommandResult.Applied apply(MetadataCommand command) {
+    var outcome = state.apply(MetadataCommandCodec.decode(MetadataCommandCodec.encode(command)));
+    var applied = assertInstanceOf(MetadataCommandResult.Applied.class, outcome, outcome::toString);
+    assertEquals(List.of(), state.invariantViolations());
     return applied;
   }
 
   /// Asserts that a command is rejected, and returns the message.
-  public String refuse(Code code, Command command) {
+  public String assertRejected(Code code, MetadataCommand command) {
     var before = image(state);
-    var refusal = assertInstanceOf(Outcome.Refused.class, state.apply(command)).exception();
+    var refusal = assertInstanceOf(MetadataCommandResult.Rejected.class, state.apply(command)).toException();
     assertEquals(code, refusal.code(), refusal.getMessage());
     assertArrayEquals(before, image(state));
     return String.valueOf(refusal.getMessage());
   }
 
-  public String refuse(Code code, VolumeChange change) {
-    return refuse(code, command(change));
+  public String assertRejected(Code code, ClusterVolumeChange change) {
+    return assertRejected(code, command(change));
   }
 
-  Command command(VolumeChange change) {
-    return new Command.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
+  MetadataCommand command(ClusterVolumeChange change) {
+    return new MetadataCommand.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
   }
 
-  public void change(VolumeChange change) {
+  public void change(ClusterVolumeChange change) {
     apply(command(change));
   }
 
   public long attach(String name) {
-    return apply(new Command.GrantLease("#" + name, "g1", "g1:1", 1, ++counter)).decision();
+    return apply(new MetadataCommand.GrantLease("#" + name, "g1", "g1:1", 1, ++counter)).commandIndex();
   }
 
-  public Extent open(String name, long epoch, int slot) {
-    var begun = apply(new Command.BeginOpen("#" + name, epoch, slot));
+  public ExtentMetadata open(String name, long epoch, int slot) {
+    var begun = apply(new MetadataCommand.BeginOpen("#" + name, epoch, slot));
     var extent = extent(begun.pid());
     var up =
         (extent.written() ? extent.current() : extent.located())
             .stream().filter(id -> state.node(id).orElseThrow().up()).toList();
     up.forEach(id -> node(id).prepare(extent));
-    apply(new Command.CommitOpen("#" + name, epoch, slot, begun.pid(), begun.decision(), up));
+    apply(new MetadataCommand.CommitOpen("#" + name, epoch, slot, begun.pid(), begun.commandIndex(), up));
     return extent(begun.pid());
   }
 
@@ -138,30 +138,30 @@ public final class ModelCluster {
       extent.current().forEach(id -> node(id).write(extent.pid(), block, content));
     }
     apply(
-        new Command.CloseExtents(
+        new MetadataCommand.CloseExtents(
             "#" + name, epoch, List.of(extent.pid()), List.of(extent.generation())));
-    apply(new Command.EndLease("#" + name, epoch));
+    apply(new MetadataCommand.EndLease("#" + name, epoch));
   }
 
   public void copy(long pid, String to) {
-    apply(new Command.AddReplica(pid, to));
+    apply(new MetadataCommand.AddReplica(pid, to));
     var extent = extent(pid);
     node(to).copy(extent, node(extent.current().getFirst()));
-    apply(new Command.ReplicaSynced(pid, extent.version(), to));
+    apply(new MetadataCommand.MarkReplicaCurrent(pid, extent.version(), to));
   }
 
   public void drop(long pid, String from) {
-    apply(new Command.DropReplica(pid, extent(pid).version(), from, false));
+    apply(new MetadataCommand.DropReplica(pid, extent(pid).version(), from, false));
   }
 
   public void report() {
-    nodes.values().forEach(node -> apply(node.report(state.lastDecision())));
+    nodes.values().forEach(node -> apply(node.report(state.lastCommandIndex())));
   }
 
   public void scan() {
     do {
-      apply(new Command.Scan());
-    } while (state.scanIsUnfinished());
+      apply(new MetadataCommand.ScanSpace());
+    } while (state.isScanUnfinished());
   }
 
   /// Captures the requests that a leader would send now. Running the result delivers them.
@@ -176,7 +176,7 @@ public final class ModelCluster {
   }
 
   /// Runs until masters and datanodes agree.
-  public void settle() {
+  public void converge() {
     report();
     scan();
     provisions().run();
@@ -193,11 +193,11 @@ public final class ModelCluster {
     return state.volumeInfo(name).orElseThrow();
   }
 
-  public Extent extent(long pid) {
+  public ExtentMetadata extent(long pid) {
     return state.extent(pid).orElseThrow();
   }
 
-  public Extent extent(String name, int slot) {
+  public ExtentMetadata extent(String name, int slot) {
     return extent(state.slot("#" + name, slot).orElseThrow().pid());
   }
 }

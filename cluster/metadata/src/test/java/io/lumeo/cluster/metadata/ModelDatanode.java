@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A naive datanode: each replica is a map from its blocks to the writes that filled them.
 public final class ModelDatanode {
-  private static final class Held {
+  private static final class ModelReplica {
     final Map<Integer, Long> blocks = new HashMap<>();
     boolean thin;
     long provisioned;
@@ -21,15 +21,15 @@ public final class ModelDatanode {
   final String id;
   public long capacityBytes;
   long failedBytes;
-  DatanodeStatus.@Nullable Tier tier;
+  DatanodeStatus.@Nullable TierUsage tier;
 
   private final String host;
   private final String zone;
-  private final Geometry geometry;
-  private final TreeMap<Long, Held> replicas = new TreeMap<>();
+  private final ExtentGeometry geometry;
+  private final TreeMap<Long, ModelReplica> replicas = new TreeMap<>();
   private long version;
 
-  ModelDatanode(String id, String host, String zone, Geometry geometry, long capacityBytes) {
+  ModelDatanode(String id, String host, String zone, ExtentGeometry geometry, long capacityBytes) {
     this.id = id;
     this.host = host;
     this.zone = zone;
@@ -37,14 +37,14 @@ public final class ModelDatanode {
     this.capacityBytes = capacityBytes;
   }
 
-  public void prepare(Extent extent) {
+  public void prepare(ExtentMetadata extent) {
     if (!replicas.containsKey(extent.pid())) {
       var parent = replicas.get(extent.origin());
       make(extent, parent == null ? Map.of() : parent.blocks);
     }
   }
 
-  void copy(Extent extent, ModelDatanode source) {
+  void copy(ExtentMetadata extent, ModelDatanode source) {
     make(extent, source.held(extent.pid()).blocks);
   }
 
@@ -52,55 +52,55 @@ public final class ModelDatanode {
     held(pid).blocks.put(block, content);
   }
 
-  void provision(Extent extent) {
+  void provision(ExtentMetadata extent) {
     var held = held(extent.pid());
-    if (extent.provisioned() >= held.provisioned) {
+    if (extent.provisionIndex() >= held.provisioned) {
       held.thin = extent.thin();
-      held.provisioned = extent.provisioned();
+      held.provisioned = extent.provisionIndex();
     }
   }
 
   void collectGarbage(ClusterState state) {
-    replicas.keySet().removeIf(pid -> !state.isWanted(pid, id));
+    replicas.keySet().removeIf(pid -> !state.shouldKeepReplica(pid, id));
   }
 
-  Command.Report report(long seenDecision) {
+  MetadataCommand.ReportDatanode report(long seenDecision) {
     var owners = new HashMap<Long, Integer>();
     replicas
         .values()
         .forEach(held -> held.blocks.values().forEach(each -> owners.merge(each, 1, Integer::sum)));
     var seen = new HashSet<Long>();
-    var usages = new ArrayList<Command.Usage>();
+    var usages = new ArrayList<MetadataCommand.ReplicaUsage>();
     long thinBytes = 0;
     for (var entry : replicas.entrySet()) {
       var held = entry.getValue();
       var own = held.blocks.values().stream().filter(seen::add).toList();
       int shared = (int) own.stream().filter(each -> owners.getOrDefault(each, 0) > 1).count();
       usages.add(
-          new Command.Usage(
+          new MetadataCommand.ReplicaUsage(
               entry.getKey(), own.size(), held.thin, held.provisioned, shared, held.blocks.size()));
       thinBytes += held.thin ? (long) own.size() * geometry.blockBytes() : 0;
     }
-    var disks = new ArrayList<DatanodeStatus.Disk>();
+    var disks = new ArrayList<DatanodeStatus.DiskStatus>();
     disks.add(
-        new DatanodeStatus.Disk(
+        new DatanodeStatus.DiskStatus(
             "a", false, capacityBytes, (long) seen.size() * geometry.blockBytes(), null));
     if (failedBytes > 0) {
-      disks.add(new DatanodeStatus.Disk("b", false, failedBytes, 0, "I/O timed out"));
+      disks.add(new DatanodeStatus.DiskStatus("b", false, failedBytes, 0, "I/O timed out"));
     }
     var status =
         new DatanodeStatus(id, id + ":1", host, zone, 1, ++version, thinBytes, disks, tier);
-    return new Command.Report(status, seenDecision, usages);
+    return new MetadataCommand.ReportDatanode(status, seenDecision, usages);
   }
 
-  private void make(Extent extent, Map<Integer, Long> blocks) {
-    var held = new Held();
+  private void make(ExtentMetadata extent, Map<Integer, Long> blocks) {
+    var held = new ModelReplica();
     held.blocks.putAll(blocks);
     held.thin = extent.thin();
     replicas.put(extent.pid(), held);
   }
 
-  private Held held(long pid) {
+  private ModelReplica held(long pid) {
     return Objects.requireNonNull(replicas.get(pid));
   }
 }

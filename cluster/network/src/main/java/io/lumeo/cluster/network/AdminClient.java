@@ -2,7 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -20,21 +20,21 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public final class AdminClient implements AutoCloseable {
   private static final String MASTERS = "masters";
-  private static final Duration ATTEMPT = Duration.ofSeconds(5);
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-  private final Credentials credentials;
+  private final NodeCredentials credentials;
   private final List<String> masters;
   private final CompletableFuture<Record> ended = new CompletableFuture<>();
   private final Map<Object, CompletableFuture<?>> waiting = new ConcurrentHashMap<>();
-  private final SerialLoop loop = new SerialLoop("cluster-client", this::end);
-  private final TlsNetwork network;
+  private final SerialEventLoop loop = new SerialEventLoop("cluster-client", this::failAll);
+  private final TlsRpcTransport network;
   private final MasterClient client;
 
-  private AdminClient(Credentials credentials, List<String> masters) {
+  private AdminClient(NodeCredentials credentials, List<String> masters) {
     this.credentials = credentials;
     this.masters = masters;
-    this.network = new TlsNetwork(loop, credentials);
+    this.network = new TlsRpcTransport(loop, credentials);
     this.client = new MasterClient(loop, network, masters);
   }
 
@@ -43,7 +43,7 @@ public final class AdminClient implements AutoCloseable {
   ///
   /// @throws IOException if the credentials or master addresses are missing or invalid
   public static AdminClient open(Path dir) throws IOException {
-    var credentials = Credentials.load(dir);
+    var credentials = NodeCredentials.load(dir);
     var masters =
         new CredentialsDirectory(dir)
             .read(
@@ -56,7 +56,7 @@ public final class AdminClient implements AutoCloseable {
               .formatted(dir.resolve(MASTERS)));
     }
     var opened = new AdminClient(credentials, masters);
-    CertificateUpkeep.startRenewal(opened.loop, credentials, opened.client);
+    CertificateRenewer.startRenewal(opened.loop, credentials, opened.client);
     return opened;
   }
 
@@ -65,7 +65,7 @@ public final class AdminClient implements AutoCloseable {
   ///
   /// @throws IOException if the credentials are missing or damaged
   public static AdminClient ofNode(Path certificates, List<String> masters) throws IOException {
-    return new AdminClient(Credentials.load(certificates), masters);
+    return new AdminClient(NodeCredentials.load(certificates), masters);
   }
 
   /// Replaces the addresses of the masters in a directory.
@@ -75,7 +75,7 @@ public final class AdminClient implements AutoCloseable {
     new CredentialsDirectory(dir).write(MASTERS, String.join("\n", masters) + "\n");
   }
 
-  public Credentials credentials() {
+  public NodeCredentials credentials() {
     return credentials;
   }
 
@@ -89,23 +89,23 @@ public final class AdminClient implements AutoCloseable {
   /// @throws ClusterException the leader's error; after `UNREACHABLE` or `NOT_LEADER` the outcome
   ///     of a change is unknown
   /// @throws InterruptedIOException if the thread is interrupted
-  public <R extends Record> R call(Request<R> request) throws IOException {
-    return call(request, ATTEMPT, TIMEOUT);
+  public <R extends Record> R call(ClusterRequest<R> request) throws IOException {
+    return call(request, ATTEMPT_TIMEOUT, TIMEOUT);
   }
 
   /// Sends a request to the leader with custom timeouts.
   ///
-  /// @param attempt how long to wait for one master
+  /// @param attemptTimeout how long to wait for one master
   /// @throws IOException if the request fails or times out, or the thread is interrupted
-  public <R extends Record> R call(Request<R> request, Duration attempt, Duration timeout)
+  public <R extends Record> R call(ClusterRequest<R> request, Duration attemptTimeout, Duration timeout)
       throws IOException {
-    return await(() -> client.call(request, attempt, timeout));
+    return await(() -> client.call(request, attemptTimeout, timeout));
   }
 
   /// Sends a request to one node, without retries.
   ///
   /// @throws IOException if the request fails or times out, or the thread is interrupted
-  public <R extends Record> R call(String address, Request<R> request, Duration timeout)
+  public <R extends Record> R call(String address, ClusterRequest<R> request, Duration timeout)
       throws IOException {
     return await(() -> network.call(address, request, timeout));
   }
@@ -113,14 +113,14 @@ public final class AdminClient implements AutoCloseable {
   /// Fetches the software version of one node.
   ///
   /// @throws IOException if the node is unreachable or the thread is interrupted
-  public Greeting greet(String address, Duration timeout) throws IOException {
-    return await(() -> network.greet(address, timeout));
+  public RpcHandshake handshake(String address, Duration timeout) throws IOException {
+    return await(() -> network.handshake(address, timeout));
   }
 
   /// Ends the connections; calls that wait fail.
   @Override
   public void close() {
-    end(
+    failAll(
         new ClusterException(
             ClusterException.Code.UNREACHABLE, "the cluster client is closed"));
     loop.close();
@@ -135,7 +135,7 @@ public final class AdminClient implements AutoCloseable {
       if (ended.isDone()) {
         ended.get();
       }
-      loop.execute(() -> loop.when(call.get(), result::complete, result::completeExceptionally));
+      loop.execute(() -> loop.onComplete(call.get(), result::complete, result::completeExceptionally));
       return result.get();
     } catch (ExecutionException e) {
       throw ClusterException.of(e);
@@ -147,8 +147,8 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  private void end(Throwable why) {
-    ended.completeExceptionally(why);
-    waiting.values().forEach(result -> result.completeExceptionally(why));
+  private void failAll(Throwable cause) {
+    ended.completeExceptionally(cause);
+    waiting.values().forEach(result -> result.completeExceptionally(cause));
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -22,7 +22,7 @@ public final class CertificateAuthority {
   /// Long enough for a cluster that was switched off for months to start again.
   static final Duration NODE_VALIDITY = Duration.ofDays(365);
 
-  private static final Duration OWN_VALIDITY = Duration.ofDays(50 * 365);
+  private static final Duration CA_VALIDITY = Duration.ofDays(50 * 365);
   private static final String NAME = "CN=LumeoFS authority,O=";
 
   private final X509Certificate certificate;
@@ -38,18 +38,18 @@ public final class CertificateAuthority {
   /// @throws ClusterException `ALREADY_EXISTS` if the directory has one
   public static CertificateAuthority create(Path dir) throws IOException {
     var directory = new CredentialsDirectory(dir);
-    if (directory.has(CredentialsDirectory.AUTHORITY)) {
+    if (directory.has(CredentialsDirectory.CA_CERTIFICATE)) {
       throw new ClusterException(
           ClusterException.Code.ALREADY_EXISTS,
           "%s already belongs to a cluster; specify an empty directory for a new one".formatted(dir));
     }
     try {
-      var keys = Pem.newKeyPair();
+      var keys = PemCodec.newKeyPair();
       var signer =
           new CertificateSigner(new X500Principal(NAME + UUID.randomUUID()), keys.getPrivate());
-      var certificate = signer.authority(keys.getPublic(), Instant.now(), OWN_VALIDITY);
-      directory.write(CredentialsDirectory.AUTHORITY_KEY, Pem.of(keys.getPrivate()));
-      directory.write(CredentialsDirectory.AUTHORITY, Pem.of(certificate));
+      var certificate = signer.signCa(keys.getPublic(), Instant.now(), CA_VALIDITY);
+      directory.write(CredentialsDirectory.CA_KEY, PemCodec.of(keys.getPrivate()));
+      directory.write(CredentialsDirectory.CA_CERTIFICATE, PemCodec.of(certificate));
       return new CertificateAuthority(certificate, keys.getPrivate());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK cannot sign with P-256", e);
@@ -61,11 +61,11 @@ public final class CertificateAuthority {
   /// @throws IOException if its certificate or key is missing or damaged
   public static CertificateAuthority load(Path dir) throws IOException {
     var directory = new CredentialsDirectory(dir);
-    var certificate = directory.read(CredentialsDirectory.AUTHORITY, Pem::certificate);
+    var certificate = directory.read(CredentialsDirectory.CA_CERTIFICATE, PemCodec::certificate);
     var key =
         directory.read(
-            CredentialsDirectory.AUTHORITY_KEY,
-            text -> Credentials.matching(Pem.privateKey(text), certificate));
+            CredentialsDirectory.CA_KEY,
+            text -> NodeCredentials.requireMatchingKey(PemCodec.privateKey(text), certificate));
     return new CertificateAuthority(certificate, key);
   }
 
@@ -77,29 +77,29 @@ public final class CertificateAuthority {
   /// Writes new credentials for `node` to `dir`, replacing existing ones.
   ///
   /// @throws IOException if the node id is invalid or the files cannot be written
-  public Credentials enroll(Peer node, Path dir) throws IOException {
+  public NodeCredentials enroll(PeerIdentity node, Path dir) throws IOException {
     return enroll(node, dir, Instant.now());
   }
 
-  Credentials enroll(Peer node, Path dir, Instant now) throws IOException {
+  NodeCredentials enroll(PeerIdentity node, Path dir, Instant now) throws IOException {
     try {
-      var keys = Pem.newKeyPair();
-      return Credentials.store(
-          dir, certificate, keys.getPrivate(), issue(new Enrolled(node, 0), keys.getPublic(), now));
+      var keys = PemCodec.newKeyPair();
+      return NodeCredentials.store(
+          dir, certificate, keys.getPrivate(), issue(new EnrolledPeer(node, 0), keys.getPublic(), now));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK cannot sign with P-256", e);
     }
   }
 
-  JoinRequest.Issued issue(Enrolled holder, PublicKey publicKey, Instant now)
+  JoinRequest.CertificateReply issue(EnrolledPeer holder, PublicKey publicKey, Instant now)
       throws IOException, GeneralSecurityException {
     var node = holder.peer();
-    Subject.check(node);
+    CertificateSubject.validate(node);
     var signer = new CertificateSigner(certificate.getSubjectX500Principal(), key);
     var issued =
-        signer.node(
-            new Subject(node, clusterUuid(), holder.revocations()), publicKey, now, NODE_VALIDITY);
-    return new JoinRequest.Issued(
-        Pem.of(issued), node.role() == Peer.Role.MASTER ? Pem.of(key) : null);
+        signer.signNode(
+            new CertificateSubject(node, clusterUuid(), holder.revocations()), publicKey, now, NODE_VALIDITY);
+    return new JoinRequest.CertificateReply(
+        PemCodec.of(issued), node.role() == PeerIdentity.Role.MASTER ? PemCodec.of(key) : null);
   }
 }

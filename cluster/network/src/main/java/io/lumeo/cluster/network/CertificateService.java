@@ -4,10 +4,10 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.security.GeneralSecurityException;
@@ -17,51 +17,51 @@ import java.util.concurrent.CompletableFuture;
 
 /// A master's handler that issues certificates for join tokens and renewals. It delegates other
 /// requests, and applies a revocation locally before replying.
-public final class CertificateService implements Service {
+public final class CertificateService implements RpcHandler {
   private static final System.Logger LOG = System.getLogger(CertificateService.class.getName());
 
   /// Limits guessing, since an unauthenticated client has few connections and one request at a
   /// time. Unlike a shared quota, it cannot be exhausted to lock out a node with a valid token.
-  private static final Duration AFTER_BAD_TOKEN = Duration.ofSeconds(1);
+  private static final Duration BAD_TOKEN_DELAY = Duration.ofSeconds(1);
 
   /// The masters' record of tokens.
-  public interface Tokens {
+  public interface JoinTokenRegistry {
     /// Succeeds if the token is valid for this node, or was redeemed by the same node and key.
-    CompletableFuture<Enrolled> spend(String secretHash, Peer node, String keyHash);
+    CompletableFuture<EnrolledPeer> redeem(String secretHash, PeerIdentity node, String keyHash);
   }
 
   private final EventLoop loop;
-  private final CertificateAuthority authority;
+  private final CertificateAuthority ca;
   private final RevocationList revoked;
-  private final Tokens tokens;
-  private final Service others;
+  private final JoinTokenRegistry tokens;
+  private final RpcHandler delegate;
 
   public CertificateService(
       EventLoop loop,
-      CertificateAuthority authority,
-      Credentials own,
-      Tokens tokens,
-      Service others) {
+      CertificateAuthority ca,
+      NodeCredentials own,
+      JoinTokenRegistry tokens,
+      RpcHandler delegate) {
     this.loop = loop;
-    this.authority = authority;
+    this.ca = ca;
     this.revoked = own.revoked();
     this.tokens = tokens;
-    this.others = others;
+    this.delegate = delegate;
   }
 
   @Override
-  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     if (request instanceof AdminRequest.Revoke revocation) {
       return revoke(from, revocation);
     }
-    if (!(request instanceof JoinRequest asked)) {
-      return others.handle(from, request);
+    if (!(request instanceof JoinRequest joinRequest)) {
+      return delegate.handle(from, request);
     }
     try {
-      return switch (asked) {
+      return switch (joinRequest) {
         case JoinRequest.Join join -> join(join);
-        case JoinRequest.Reissue reissue ->
-            issue(new Enrolled(from, reissue.revocations()), Pem.publicKey(reissue.publicKey()));
+        case JoinRequest.RenewCertificate reissue ->
+            issue(new EnrolledPeer(from, reissue.revocations()), PemCodec.publicKey(reissue.publicKey()));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -71,21 +71,21 @@ public final class CertificateService implements Service {
     }
   }
 
-  private CompletableFuture<? extends Record> revoke(Peer from, AdminRequest.Revoke request) {
+  private CompletableFuture<? extends Record> revoke(PeerIdentity from, AdminRequest.Revoke request) {
     try {
-      Subject.check(request.peer());
+      CertificateSubject.validate(request.peer());
     } catch (ClusterException invalid) {
       return CompletableFuture.failedFuture(invalid);
     }
-    if (from.role() == Peer.Role.ADMIN && from.equals(request.peer())) {
+    if (from.role() == PeerIdentity.Role.ADMIN && from.equals(request.peer())) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
           "%s cannot revoke its own certificate; let another administrator join and do it"
               .formatted(from.id()));
     }
-    return others
+    return delegate
         .handle(from, request)
-        .thenApply(AdminRequest.Enrollments.class::cast)
+        .thenApply(AdminRequest.EnrolledPeerList.class::cast)
         .thenApply(reply -> {
           revoked.add(reply.enrolled());
           return reply;
@@ -93,33 +93,33 @@ public final class CertificateService implements Service {
   }
 
   /// Validates the request first, so that an invalid request does not consume the token.
-  private CompletableFuture<JoinRequest.Issued> join(JoinRequest.Join join)
+  private CompletableFuture<JoinRequest.CertificateReply> join(JoinRequest.Join join)
       throws GeneralSecurityException, ClusterException {
-    Subject.check(join.node());
-    var key = Pem.publicKey(join.publicKey());
+    CertificateSubject.validate(join.node());
+    var key = PemCodec.publicKey(join.publicKey());
     return tokens
-        .spend(Sha256.hex(join.secret()), join.node(), Sha256.hex(key.getEncoded()))
-        .exceptionallyCompose(thrown -> slowly(ClusterException.of(thrown)))
+        .redeem(Sha256.hex(join.secret()), join.node(), Sha256.hex(key.getEncoded()))
+        .exceptionallyCompose(thrown -> failAfterDelay(ClusterException.of(thrown)))
         .thenCompose(holder -> issue(holder, key));
   }
 
-  private CompletableFuture<Enrolled> slowly(ClusterException failure) {
-    var result = new CompletableFuture<Enrolled>();
+  private CompletableFuture<EnrolledPeer> failAfterDelay(ClusterException failure) {
+    var result = new CompletableFuture<EnrolledPeer>();
     loop.schedule(
-        failure.code() == ClusterException.Code.DENIED ? AFTER_BAD_TOKEN : Duration.ZERO,
+        failure.code() == ClusterException.Code.DENIED ? BAD_TOKEN_DELAY : Duration.ZERO,
         () -> result.completeExceptionally(failure));
     return result;
   }
 
-  private CompletableFuture<JoinRequest.Issued> issue(Enrolled holder, PublicKey key) {
+  private CompletableFuture<JoinRequest.CertificateReply> issue(EnrolledPeer holder, PublicKey key) {
     var node = holder.peer();
     LOG.log(
         System.Logger.Level.INFO,
         "issuing a certificate to %s %s".formatted(JsonRecordMapper.enumName(node.role()), node.id()));
     var now = loop.now();
-    return loop.blocking(() -> {
+    return loop.runBlocking(() -> {
       try {
-        return authority.issue(holder, key, now);
+        return ca.issue(holder, key, now);
       } catch (GeneralSecurityException e) {
         throw new ClusterException(
             ClusterException.Code.INVALID,

@@ -29,15 +29,15 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
   /// Certificates begin this much earlier, for machines whose clocks are behind.
   private static final Duration SKEW = Duration.ofDays(1);
 
-  X509Certificate authority(PublicKey publicKey, Instant now, Duration validity)
+  X509Certificate signCa(PublicKey publicKey, Instant now, Duration validity)
       throws GeneralSecurityException, IOException {
     return sign(
-        builder(issuer, Subject.newSerial(0), publicKey, now, validity)
+        builder(issuer, CertificateSubject.newSerial(0), publicKey, now, validity)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
   }
 
-  X509Certificate node(Subject subject, PublicKey publicKey, Instant now, Duration validity)
+  X509Certificate signNode(CertificateSubject subject, PublicKey publicKey, Instant now, Duration validity)
       throws GeneralSecurityException, IOException {
     // A node is known by its subject, not by its address. The names are for libraries that want
     // one.
@@ -49,7 +49,7 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
     return sign(
         builder(
                 subject.principal(),
-                Subject.newSerial(subject.revocations()),
+                CertificateSubject.newSerial(subject.revocations()),
                 publicKey,
                 now,
                 validity)

@@ -15,10 +15,10 @@ import java.security.GeneralSecurityException;
 /// The files in which a node keeps its certificate and keys. Each is replaced atomically.
 record CredentialsDirectory(Path path) {
   /// The CA certificate.
-  static final String AUTHORITY = "authority.pem";
+  static final String CA_CERTIFICATE = "authority.pem";
 
   /// The CA key, on masters only.
-  static final String AUTHORITY_KEY = "authority.key";
+  static final String CA_KEY = "authority.key";
 
   /// The node's key and certificate: one file, so that a renewal is one rename.
   static final String NODE = "node.pem";
@@ -67,7 +67,7 @@ record CredentialsDirectory(Path path) {
       directory.write(
           name,
           text.getBytes(US_ASCII),
-          name.equals(AUTHORITY) ? TrustedDirectory.READABLE : TrustedDirectory.PRIVATE);
+          name.equals(CA_CERTIFICATE) ? TrustedDirectory.READABLE : TrustedDirectory.PRIVATE);
     }
     DurableFiles.syncParentDirectory(path.resolve(name));
   }

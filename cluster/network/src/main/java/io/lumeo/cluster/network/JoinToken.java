@@ -18,7 +18,7 @@ public record JoinToken(String secret, String fingerprint) {
 
   /// Creates a token for the cluster of `credentials`. It is valid once the masters know its
   /// [#secretHash].
-  public static JoinToken create(Credentials credentials) {
+  public static JoinToken create(NodeCredentials credentials) {
     var secret = new byte[16];
     new SecureRandom().nextBytes(secret);
     return new JoinToken(HexFormat.of().formatHex(secret), credentials.fingerprint());

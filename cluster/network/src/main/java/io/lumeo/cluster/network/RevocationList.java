@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -20,7 +20,7 @@ final class RevocationList {
   private static final System.Logger LOG = System.getLogger(RevocationList.class.getName());
 
   private final CredentialsDirectory directory;
-  private final Map<Peer, Integer> counts = new ConcurrentHashMap<>();
+  private final Map<PeerIdentity, Integer> counts = new ConcurrentHashMap<>();
   private volatile long saved;
 
   private RevocationList(CredentialsDirectory directory) {
@@ -33,7 +33,7 @@ final class RevocationList {
     if (directory.has(CredentialsDirectory.REVOKED)) {
       try {
         list.add(directory.read(CredentialsDirectory.REVOKED, RevocationList::parse));
-        list.saved = sum(list.counts);
+        list.saved = total(list.counts);
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
@@ -45,19 +45,19 @@ final class RevocationList {
     return list;
   }
 
-  boolean revokes(Subject subject) {
+  boolean isRevoked(CertificateSubject subject) {
     return subject.revocations() < counts.getOrDefault(subject.peer(), 0);
   }
 
   /// Takes effect at once, and never blocks.
-  void add(List<Enrolled> enrolled) {
+  void add(List<EnrolledPeer> enrolled) {
     enrolled.stream()
         .filter(each -> each.revocations() > 0)
         .forEach(each -> counts.merge(each.peer(), each.revocations(), Math::max));
   }
 
-  List<Enrolled> all() {
-    return counts.entrySet().stream().map(it -> new Enrolled(it.getKey(), it.getValue())).toList();
+  List<EnrolledPeer> all() {
+    return counts.entrySet().stream().map(it -> new EnrolledPeer(it.getKey(), it.getValue())).toList();
   }
 
   /// How many revocations the file has.
@@ -68,7 +68,7 @@ final class RevocationList {
   /// Does nothing if the file has all.
   synchronized void save() throws IOException {
     var now = Map.copyOf(counts);
-    if (sum(now) == saved) {
+    if (total(now) == saved) {
       return;
     }
     var lines =
@@ -77,10 +77,10 @@ final class RevocationList {
             .sorted()
             .collect(Collectors.joining());
     directory.write(CredentialsDirectory.REVOKED, Sha256.hex(lines) + "\n" + lines);
-    saved = sum(now);
+    saved = total(now);
   }
 
-  private static List<Enrolled> parse(String text) throws DigestException {
+  private static List<EnrolledPeer> parse(String text) throws DigestException {
     var parts = text.split("\n", 2);
     if (parts.length < 2 || !parts[0].equals(Sha256.hex(parts[1]))) {
       throw new DigestException("its checksum does not match");
@@ -88,13 +88,13 @@ final class RevocationList {
     return parts[1]
         .lines()
         .map(line -> line.split(" ", 3))
-        .map(words ->
-            new Enrolled(
-                new Peer(Peer.Role.valueOf(words[0]), words[1]), Integer.parseInt(words[2])))
+        .map(fields ->
+            new EnrolledPeer(
+                new PeerIdentity(PeerIdentity.Role.valueOf(fields[0]), fields[1]), Integer.parseInt(fields[2])))
         .toList();
   }
 
-  private static long sum(Map<Peer, Integer> counts) {
+  private static long total(Map<PeerIdentity, Integer> counts) {
     return counts.values().stream().mapToLong(Integer::longValue).sum();
   }
 }

@@ -1,15 +1,15 @@
 package io.lumeo.cluster.network;
 
-import static io.lumeo.cluster.network.Nodes.HANG;
-import static io.lumeo.cluster.network.Nodes.failureOf;
+import static io.lumeo.cluster.network.TlsNodeFixture.HANG;
+import static io.lumeo.cluster.network.TlsNodeFixture.failureOf;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Peer.Role;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,11 +27,11 @@ class CertificateValidationTest {
   private static final DatanodeRequest.Ping PING = new DatanodeRequest.Ping(null);
 
   @TempDir Path dir;
-  private Nodes nodes;
+  private TlsNodeFixture nodes;
 
   @BeforeEach
   void start() throws IOException {
-    nodes = new Nodes(dir);
+    nodes = new TlsNodeFixture(dir);
     nodes.enroll(Role.GATEWAY, "client");
   }
 
@@ -43,20 +43,20 @@ class CertificateValidationTest {
   @Test
   void aNodeOfTheClusterAnswers() throws Exception {
     var address = serve(nodes.enroll(Role.DATANODE, "d1"));
-    assertThat(nodes.network(client()).call(address, PING, HANG).join()).isEqualTo(Done.DONE);
+    assertThat(nodes.network(client()).call(address, PING, HANG).join()).isEqualTo(Ack.OK);
   }
 
   @Test
   void aNodeOfAnotherClusterIsRefused() throws IOException {
-    try (var others = new Nodes(dir.resolve("others"))) {
+    try (var others = new TlsNodeFixture(dir.resolve("others"))) {
       assertThat(refusalOf(others.enroll(Role.DATANODE, "d1")))
           .contains("does not belong to this cluster", "check the certificate");
     }
   }
 
   @Test
-  void aForeignCertificateIsRefusedBesideOurAuthoritys() throws IOException {
-    try (var others = new Nodes(dir.resolve("others"))) {
+  void aForeignCertificateChainedToTheClusterCaIsRejected() throws IOException {
+    try (var others = new TlsNodeFixture(dir.resolve("others"))) {
       var chain =
           new X509Certificate[] {
             others.enroll(Role.MASTER, "m1").keyManager().getCertificateChain("0")[0],
@@ -76,26 +76,26 @@ class CertificateValidationTest {
   }
 
   @Test
-  void aKeyThatIsNotTheCertificatesIsDamage() throws IOException {
+  void aMismatchedKeyIsReportedAsDamage() throws IOException {
     var file = dir.resolve("client").resolve(CredentialsDirectory.NODE);
-    Files.writeString(file, Pem.of(Pem.newKeyPair().getPrivate()) + Files.readString(file));
+    Files.writeString(file, PemCodec.of(PemCodec.newKeyPair().getPrivate()) + Files.readString(file));
     assertThatThrownBy(this::client).hasMessageContaining("the key does not match the certificate");
   }
 
-  private Credentials client() throws IOException {
-    return Credentials.load(dir.resolve("client"));
+  private NodeCredentials client() throws IOException {
+    return NodeCredentials.load(dir.resolve("client"));
   }
 
-  private Credentials issued(String id, Duration fromNow) throws IOException {
+  private NodeCredentials issued(String id, Duration fromNow) throws IOException {
     return nodes.authority.enroll(
-        new Peer(Role.DATANODE, id), dir.resolve(id), Instant.now().plus(fromNow));
+        new PeerIdentity(Role.DATANODE, id), dir.resolve(id), Instant.now().plus(fromNow));
   }
 
-  private String serve(Credentials node) throws IOException {
-    return Nodes.address(nodes.listen(node, 0, (_, _) -> completedFuture(Done.DONE)));
+  private String serve(NodeCredentials node) throws IOException {
+    return TlsNodeFixture.address(nodes.listen(node, 0, (_, _) -> completedFuture(Ack.OK)));
   }
 
-  private String refusalOf(Credentials node) throws IOException {
+  private String refusalOf(NodeCredentials node) throws IOException {
     return String.valueOf(
         failureOf(nodes.network(client()).call(serve(node), PING, HANG)).getMessage());
   }

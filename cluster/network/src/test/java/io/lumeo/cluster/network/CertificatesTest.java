@@ -1,6 +1,6 @@
 package io.lumeo.cluster.network;
 
-import static io.lumeo.cluster.network.Nodes.HANG;
+import static io.lumeo.cluster.network.TlsNodeFixture.HANG;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,13 +10,13 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Peer.Role;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.PeerIdentity.Role;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,58 +36,58 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CertificatesTest {
-  private static final Peer DATANODE = new Peer(Role.DATANODE, "d1");
+  private static final PeerIdentity DATANODE = new PeerIdentity(Role.DATANODE, "d1");
 
   @TempDir Path dir;
-  private Nodes nodes;
+  private TlsNodeFixture nodes;
   private JoinToken token;
   private String master;
   private volatile int revocations;
   private final Map<String, String> spent = new ConcurrentHashMap<>();
   private final AtomicBoolean losesTheAnswer = new AtomicBoolean();
-  private final CompletableFuture<Done> statusAsked = new CompletableFuture<>();
+  private final CompletableFuture<Ack> statusAsked = new CompletableFuture<>();
 
   @BeforeEach
   void start() throws IOException {
-    nodes = new Nodes(dir);
+    nodes = new TlsNodeFixture(dir);
     token = JoinToken.parse(JoinToken.create(nodes.enroll(Role.ADMIN, "admin")) + "\n");
-    Service others =
+    RpcHandler others =
         (_, request) -> {
-          if (request instanceof AdminRequest.Status) {
-            statusAsked.complete(Done.DONE);
-            return new CompletableFuture<Done>();
+          if (request instanceof AdminRequest.GetStatus) {
+            statusAsked.complete(Ack.OK);
+            return new CompletableFuture<Ack>();
           }
           if (request instanceof AdminRequest.Revoke(var peer)) {
             return completedFuture(
-                new AdminRequest.Enrollments(
-                    List.of(new Enrolled(peer, ++revocations)), List.of()));
+                new AdminRequest.EnrolledPeerList(
+                    List.of(new EnrolledPeer(peer, ++revocations)), List.of()));
           }
-          if (request instanceof AdminRequest.ListEnrolled) {
+          if (request instanceof AdminRequest.ListEnrolledPeers) {
             return completedFuture(
-                new AdminRequest.Enrollments(
-                    List.of(new Enrolled(DATANODE, revocations)), List.of()));
+                new AdminRequest.EnrolledPeerList(
+                    List.of(new EnrolledPeer(DATANODE, revocations)), List.of()));
           }
-          return request instanceof AdminRequest.Scan
-              ? completedFuture(Done.DONE)
-              : ClusterException.<Done>failure(Code.REFUSED, "not that");
+          return request instanceof AdminRequest.ScanSpace
+              ? completedFuture(Ack.OK)
+              : ClusterException.<Ack>failure(Code.REFUSED, "not that");
         };
     var own = nodes.enroll(Role.MASTER, "m1");
     master =
-        Nodes.address(
+        TlsNodeFixture.address(
             nodes.listen(
                 own,
                 0,
                 new CertificateService(nodes.loop, nodes.authority, own, this::spend, others)));
   }
 
-  private CompletableFuture<Enrolled> spend(String secretHash, Peer node, String keyHash) {
+  private CompletableFuture<EnrolledPeer> spend(String secretHash, PeerIdentity node, String keyHash) {
     if (!secretHash.equals(token.secretHash())
         || !spent.computeIfAbsent(secretHash, _ -> keyHash).equals(keyHash)) {
       return ClusterException.failure(Code.DENIED, "the token is unknown or spent");
     }
     return losesTheAnswer.getAndSet(false)
         ? ClusterException.failure(Code.NOT_LEADER, "deposed")
-        : completedFuture(new Enrolled(node, revocations));
+        : completedFuture(new EnrolledPeer(node, revocations));
   }
 
   @AfterEach
@@ -98,9 +98,9 @@ class CertificatesTest {
   @Test
   void aTokenGivesCredentialsOnce() throws IOException {
     var directory = dir.resolve("joined");
-    Enrollment.join(token, DATANODE, List.of(master), directory);
+    ClusterJoinClient.join(token, DATANODE, List.of(master), directory);
 
-    var credentials = Credentials.load(directory);
+    var credentials = NodeCredentials.load(directory);
     assertThat(credentials.peer()).isEqualTo(DATANODE);
     assertThat(credentials.clusterUuid()).isEqualTo(nodes.authority.clusterUuid());
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("authority.pem", "node.pem");
@@ -109,14 +109,14 @@ class CertificatesTest {
                 Files.getPosixFilePermissions(directory.resolve("node.pem"))))
         .isEqualTo("rw-------");
     assertThatThrownBy(
-            () -> Enrollment.join(token, DATANODE, List.of(master), dir.resolve("again")))
+            () -> ClusterJoinClient.join(token, DATANODE, List.of(master), dir.resolve("again")))
         .hasMessageContaining("spent");
-    assertThat(Credentials.exist(dir.resolve("again"))).isFalse();
+    assertThat(NodeCredentials.exist(dir.resolve("again"))).isFalse();
   }
 
   @Test
   void aMasterThatJoinsCanIssueToo() throws IOException {
-    Enrollment.join(token, new Peer(Role.MASTER, "m2"), List.of(master), dir.resolve("m2"));
+    ClusterJoinClient.join(token, new PeerIdentity(Role.MASTER, "m2"), List.of(master), dir.resolve("m2"));
     assertThat(CertificateAuthority.load(dir.resolve("m2")).clusterUuid())
         .isEqualTo(nodes.authority.clusterUuid());
   }
@@ -126,9 +126,9 @@ class CertificatesTest {
     var directory = dir.resolve("joined");
     losesTheAnswer.set(true);
     assertThatThrownBy(
-            () -> Enrollment.join(token, DATANODE, List.of(master), directory, Duration.ZERO))
+            () -> ClusterJoinClient.join(token, DATANODE, List.of(master), directory, Duration.ZERO))
         .hasMessage("deposed");
-    assertThat(Enrollment.join(token, DATANODE, List.of(master), directory).peer())
+    assertThat(ClusterJoinClient.join(token, DATANODE, List.of(master), directory).peer())
         .isEqualTo(DATANODE);
   }
 
@@ -139,26 +139,26 @@ class CertificatesTest {
             Role.MASTER,
             "m2",
             (_, _) ->
-                CompletableFuture.<Done>failedFuture(
+                CompletableFuture.<Ack>failedFuture(
                     new ClusterException(Code.NOT_LEADER, "follower", master)));
     assertThat(
-            Enrollment.join(token, DATANODE, List.of(follower), dir.resolve("joined"), HANG).peer())
+            ClusterJoinClient.join(token, DATANODE, List.of(follower), dir.resolve("joined"), HANG).peer())
         .isEqualTo(DATANODE);
   }
 
   @Test
   void theSecretIsShownOnlyToAMasterOfTheTokensCluster() throws IOException {
     var overheard = new AtomicBoolean();
-    Service spy =
+    RpcHandler spy =
         (_, _) -> {
           overheard.set(true);
-          return completedFuture(Done.DONE);
+          return completedFuture(Ack.OK);
         };
-    try (var others = new Nodes(dir.resolve("others"))) {
+    try (var others = new TlsNodeFixture(dir.resolve("others"))) {
       for (var address :
           List.of(others.serve(Role.MASTER, "m1", spy), nodes.serve(Role.DATANODE, "d9", spy))) {
         assertThatThrownBy(() ->
-                Enrollment.join(
+                ClusterJoinClient.join(
                     token, DATANODE, List.of(address), dir.resolve("joined"), Duration.ZERO))
             .hasMessageContaining("cannot join through");
       }
@@ -167,14 +167,14 @@ class CertificatesTest {
   }
 
   @Test
-  void aMistakeDoesNotCostTheToken() throws IOException {
+  void anInvalidRequestDoesNotConsumeTheToken() throws IOException {
     var network = nodes.network(nodes.enroll(Role.GATEWAY, "g1"));
-    var key = Pem.of(Pem.newKeyPair().getPublic());
+    var key = PemCodec.of(PemCodec.newKeyPair().getPublic());
     for (var join :
         List.of(
-            new JoinRequest.Join(token.secret(), new Peer(Role.DATANODE, "x,OU=MASTER"), key),
+            new JoinRequest.Join(token.secret(), new PeerIdentity(Role.DATANODE, "x,OU=MASTER"), key),
             new JoinRequest.Join(token.secret(), DATANODE, "no key"))) {
-      assertThat(Nodes.failureOf(network.call(master, join, HANG)).code()).isEqualTo(Code.INVALID);
+      assertThat(TlsNodeFixture.failureOf(network.call(master, join, HANG)).code()).isEqualTo(Code.INVALID);
     }
     assertThat(spent).isEmpty();
     assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12")).hasMessageContaining("invalid join token");
@@ -187,18 +187,18 @@ class CertificatesTest {
         nodes.authority.enroll(DATANODE, directory, Instant.now().minus(Duration.ofDays(31)));
     var before = credentials.expires();
 
-    CertificateUpkeep.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
+    CertificateRenewer.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
     await().atMost(HANG).until(() -> credentials.expires().isAfter(before));
 
-    assertThat(credentials.isDue(Instant.now())).isFalse();
-    assertThat(Credentials.load(directory).expires()).isEqualTo(credentials.expires());
+    assertThat(credentials.isRenewalDue(Instant.now())).isFalse();
+    assertThat(NodeCredentials.load(directory).expires()).isEqualTo(credentials.expires());
     var keys = credentials.keyManager();
     assertThat(
             keys.getCertificateChain(keys.getServerAliases("EC", null)[0])[0]
                 .getNotAfter()
                 .toInstant())
         .isEqualTo(credentials.expires());
-    var address = Nodes.address(nodes.listen(credentials, 0, (_, _) -> completedFuture(Done.DONE)));
+    var address = TlsNodeFixture.address(nodes.listen(credentials, 0, (_, _) -> completedFuture(Ack.OK)));
     nodes
         .network(nodes.enroll(Role.GATEWAY, "g1"))
         .call(address, new DatanodeRequest.Ping(null), HANG)
@@ -208,70 +208,70 @@ class CertificatesTest {
   @Test
   void aRevokedCertificateIsRefusedOnOpenConnectionsInBothDirectionsAndAfterARestart()
       throws IOException {
-    Service agrees = (_, _) -> completedFuture(Done.DONE);
+    RpcHandler agrees = (_, _) -> completedFuture(Ack.OK);
     var ping = new DatanodeRequest.Ping(null);
     var old = nodes.enroll(Role.DATANODE, "d1");
     var other = nodes.enroll(Role.DATANODE, "d2");
-    var ofOld = Nodes.address(nodes.listen(old, 0, agrees));
-    var ofOther = Nodes.address(nodes.listen(other, 0, agrees));
+    var ofOld = TlsNodeFixture.address(nodes.listen(old, 0, agrees));
+    var ofOther = TlsNodeFixture.address(nodes.listen(other, 0, agrees));
     var fromOld = nodes.network(old);
     var fromOther = nodes.network(other);
     fromOld.call(ofOther, ping, HANG).join();
     fromOther.call(ofOld, ping, HANG).join();
 
     revoke(DATANODE).join();
-    var renewal = new JoinRequest.Reissue(Pem.of(Pem.newKeyPair().getPublic()), 0);
-    assertThat(Nodes.failureOf(fromOld.call(master, renewal, HANG)))
+    var renewal = new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 0);
+    assertThat(TlsNodeFixture.failureOf(fromOld.call(master, renewal, HANG)))
         .hasMessageContaining("is revoked");
-    CertificateUpkeep.start(nodes.loop, fromOther, other, List.of(master));
+    CertificateRenewer.start(nodes.loop, fromOther, other, List.of(master));
     await().until(() -> other.revoked().saved() == 1);
 
-    assertThat(Nodes.failureOf(fromOld.call(ofOther, ping, HANG)).code()).isEqualTo(Code.DENIED);
-    assertThat(Nodes.failureOf(fromOther.call(ofOld, ping, HANG)))
+    assertThat(TlsNodeFixture.failureOf(fromOld.call(ofOther, ping, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(TlsNodeFixture.failureOf(fromOther.call(ofOld, ping, HANG)))
         .hasMessageContaining("is revoked");
-    var trustOfRaft = Credentials.load(dir.resolve("d2")).trustManager();
+    var trustOfRaft = NodeCredentials.load(dir.resolve("d2")).trustManager();
     assertThatThrownBy(
             () -> trustOfRaft.checkClientTrusted(old.keyManager().getCertificateChain("0"), "EC"))
         .hasMessageContaining("is revoked");
 
-    var anew = Enrollment.join(token, DATANODE, List.of(master), dir.resolve("anew"));
-    CertificateUpkeep.renew(
+    var anew = ClusterJoinClient.join(token, DATANODE, List.of(master), dir.resolve("anew"));
+    CertificateRenewer.renew(
             nodes.loop, anew, new MasterClient(nodes.loop, nodes.network(anew), List.of(master)))
         .join();
     nodes.network(anew).call(ofOther, ping, HANG).join();
   }
 
   @Test
-  void aRenewalCannotOutrunARevocationAndNobodyRevokesItself() throws IOException {
-    var renewal = new JoinRequest.Reissue(Pem.of(Pem.newKeyPair().getPublic()), 1);
+  void renewalCannotUndoARevocationAndSelfRevocationIsRejected() throws IOException {
+    var renewal = new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 1);
     var network = nodes.network(nodes.enroll(Role.DATANODE, "d1"));
 
-    assertThat(Nodes.failureOf(network.call(master, renewal, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(TlsNodeFixture.failureOf(network.call(master, renewal, HANG)).code()).isEqualTo(Code.DENIED);
     assertThat(
-            Nodes.failureOf(network.call(master, new AdminRequest.Revoke(Peer.FIRST_ADMIN), HANG))
+            TlsNodeFixture.failureOf(network.call(master, new AdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
                 .code())
         .isEqualTo(Code.DENIED);
-    assertThat(Nodes.failureOf(revoke(Peer.FIRST_ADMIN)).code()).isEqualTo(Code.REFUSED);
-    assertThat(Nodes.failureOf(revoke(new Peer(Role.ADMIN, "a b"))).code()).isEqualTo(Code.INVALID);
+    assertThat(TlsNodeFixture.failureOf(revoke(PeerIdentity.FIRST_ADMIN)).code()).isEqualTo(Code.REFUSED);
+    assertThat(TlsNodeFixture.failureOf(revoke(new PeerIdentity(Role.ADMIN, "a b"))).code()).isEqualTo(Code.INVALID);
   }
 
   @Test
-  void aDamagedListOfRevocationsRevokesNobodyElse() throws IOException {
+  void aDamagedRevocationListRevokesNoOtherPeer() throws IOException {
     var list = nodes.enroll(Role.DATANODE, "d2").revoked();
-    list.add(List.of(new Enrolled(DATANODE, 1)));
+    list.add(List.of(new EnrolledPeer(DATANODE, 1)));
     list.save();
     var file = dir.resolve("d2/revoked");
     Files.writeString(file, Files.readString(file).replace(" d1 ", " d2 "));
 
-    var loaded = Credentials.load(dir.resolve("d2"));
+    var loaded = NodeCredentials.load(dir.resolve("d2"));
 
-    assertThat(loaded.revoked().revokes(loaded.subject())).isFalse();
+    assertThat(loaded.revoked().isRevoked(loaded.subject())).isFalse();
     assertThat(loaded.revoked().saved()).as("so all is fetched again").isZero();
   }
 
-  private CompletableFuture<?> revoke(Peer peer) throws IOException {
+  private CompletableFuture<?> revoke(PeerIdentity peer) throws IOException {
     return nodes
-        .network(Credentials.load(dir.resolve("admin")))
+        .network(NodeCredentials.load(dir.resolve("admin")))
         .call(master, new AdminRequest.Revoke(peer), HANG);
   }
 
@@ -282,15 +282,15 @@ class CertificatesTest {
     var bytes = Files.readAllBytes(file);
     bytes[name.equals("node.pem") ? 100 : 300] ^= 1;
     Files.write(file, bytes);
-    assertThatThrownBy(() -> Credentials.load(dir.resolve("admin")))
+    assertThatThrownBy(() -> NodeCredentials.load(dir.resolve("admin")))
         .hasMessageContaining(name + " cannot be used");
     Files.delete(file);
-    assertThatThrownBy(() -> Credentials.load(dir.resolve("admin")))
+    assertThatThrownBy(() -> NodeCredentials.load(dir.resolve("admin")))
         .hasMessageContaining(name + " is missing");
   }
 
   @Test
-  void anAuthorityIsNeverOverwritten() {
+  void aCaIsNeverOverwritten() {
     assertThatThrownBy(() -> CertificateAuthority.create(dir.resolve("authority")))
         .hasMessageContaining("already belongs");
   }
@@ -303,14 +303,14 @@ class CertificatesTest {
     AdminClient.setMasters(directory, List.of(master));
 
     var client = AdminClient.open(directory);
-    assertThat(client.call(new AdminRequest.Scan(), HANG, HANG)).isEqualTo(Done.DONE);
+    assertThat(client.call(new AdminRequest.ScanSpace(), HANG, HANG)).isEqualTo(Ack.OK);
     assertThatThrownBy(() -> client.call(master, new AdminRequest.Rebalance(true), HANG))
         .hasMessage("not that");
     var closed = statusAsked.thenRunAsync(client::close);
-    assertThatThrownBy(() -> client.call(new AdminRequest.Status(false), HANG, HANG))
+    assertThatThrownBy(() -> client.call(new AdminRequest.GetStatus(false), HANG, HANG))
         .hasMessageContaining("is closed");
     closed.join();
-    assertThatThrownBy(() -> client.call(new AdminRequest.Scan()))
+    assertThatThrownBy(() -> client.call(new AdminRequest.ScanSpace()))
         .hasMessageContaining("is closed");
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.UnknownValue;
 import java.io.ByteArrayOutputStream;
@@ -28,21 +28,21 @@ final class WireFormat {
 
   static SortedSet<String> facts() throws IOException {
     var format = new WireFormat();
-    for (var request : JsonRecordMapper.subtypes(Request.class)) {
-      format.add("request", format.visit(request), format.visit(Codec.REPLIES.get(request)));
+    for (var request : JsonRecordMapper.subtypes(ClusterRequest.class)) {
+      format.add("request", format.visit(request), format.visit(RpcMessageCodec.REPLIES.get(request)));
     }
-    format.visit(Codec.Failure.class);
-    format.visit(Frame.Kind.class);
+    format.visit(RpcMessageCodec.Failure.class);
+    format.visit(RpcFrame.Kind.class);
     var data = MemorySegment.ofArray(new byte[] {6});
     for (var packed :
-        List.<Request<?>>of(
+        List.<ClusterRequest<?>>of(
             new DatanodeRequest.Write(1, 2, 3, 4, data, true),
             new DatanodeRequest.Flush(1, 2, 3),
             new DatanodeRequest.Read(1, 2, 3, 4, 5))) {
       var bytes = new ByteArrayOutputStream();
-      Codec.request(7, packed).write(bytes);
+      RpcMessageCodec.request(7, packed).write(bytes);
       format.add(
-          "frame", Codec.name(packed.getClass()), HexFormat.of().formatHex(bytes.toByteArray()));
+          "frame", RpcMessageCodec.name(packed.getClass()), HexFormat.of().formatHex(bytes.toByteArray()));
     }
     return format.facts;
   }
@@ -59,9 +59,9 @@ final class WireFormat {
       return plain.getSimpleName();
     }
     if (seen.add(plain)) {
-      describe(plain, Codec.name(plain));
+      describe(plain, RpcMessageCodec.name(plain));
     }
-    return Codec.name(plain);
+    return RpcMessageCodec.name(plain);
   }
 
   private void describe(Class<?> type, String name) {
@@ -87,7 +87,7 @@ final class WireFormat {
     }
   }
 
-  private void add(String... words) {
-    facts.add(String.join(" ", words));
+  private void add(String... tokens) {
+    facts.add(String.join(" ", tokens));
   }
 }

@@ -24,8 +24,8 @@ public final class DirectoryLock implements Closeable {
   /// Acquires the lock, creating an owner-only directory if needed.
   ///
   /// @throws StorageException.Busy if the lock is held
-  public static DirectoryLock take(Path directory) throws IOException {
-    makePrivate(directory);
+  public static DirectoryLock acquire(Path directory) throws IOException {
+    createPrivate(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
       trusted.requireOwnedByCaller();
     }
@@ -54,7 +54,7 @@ public final class DirectoryLock implements Closeable {
     }
   }
 
-  static void makePrivate(Path directory) throws IOException {
+  static void createPrivate(Path directory) throws IOException {
     var parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
       Files.createDirectories(parent);

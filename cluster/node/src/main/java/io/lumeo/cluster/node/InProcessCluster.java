@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 ///
 /// Nodes fail only when stopped, and a stopping leader transfers leadership. To keep a busy machine
 /// from causing elections, failure detection or lease expiry, masters use the maximum election
-/// timeout once they have a leader, and all nodes share a [RunningTime].
+/// timeout once they have a leader, and all nodes share a [PauseExcludingClock].
 public final class InProcessCluster implements Closeable {
   private static final System.Logger LOG = System.getLogger(InProcessCluster.class.getName());
 
@@ -28,12 +28,12 @@ public final class InProcessCluster implements Closeable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final LocalCluster layout;
-  private final Interceptor interceptor;
-  private final RunningTime clock = new RunningTime(System::nanoTime);
-  private final Map<String, Node> running = new ConcurrentHashMap<>();
+  private final RequestInterceptor interceptor;
+  private final PauseExcludingClock clock = new PauseExcludingClock(System::nanoTime);
+  private final Map<String, ClusterNode> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
-  private InProcessCluster(LocalCluster layout, Interceptor interceptor) {
+  private InProcessCluster(LocalCluster layout, RequestInterceptor interceptor) {
     this.interceptor = interceptor;
     this.layout = layout;
   }
@@ -43,21 +43,21 @@ public final class InProcessCluster implements Closeable {
   /// @throws IOException if it cannot be created or does not become ready
   public static InProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
-    var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
-    return start(LocalCluster.create(new ClusterDirectory(directory), shape));
+    var shape = new LocalCluster.ClusterTopology(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    return start(LocalCluster.create(new ClusterAdminDirectory(directory), shape));
   }
 
   /// Starts an existing cluster.
   ///
   /// @throws IOException if a node fails to start or the cluster does not become ready
   public static InProcessCluster start(LocalCluster layout) throws IOException {
-    return start(layout, Interceptor.NONE);
+    return start(layout, RequestInterceptor.NONE);
   }
 
   /// Starts an existing cluster with a request interceptor.
   ///
   /// @throws IOException if a node fails to start or the cluster does not become ready
-  public static InProcessCluster start(LocalCluster layout, Interceptor interceptor)
+  public static InProcessCluster start(LocalCluster layout, RequestInterceptor interceptor)
       throws IOException {
     var cluster = new InProcessCluster(layout, interceptor);
     try {
@@ -108,8 +108,8 @@ public final class InProcessCluster implements Closeable {
   public void start(NodeConfiguration node) throws IOException {
     running.put(
         node.id(),
-        Node.start(
-            patient(node),
+        ClusterNode.start(
+            withMaxElectionTimeout(node),
             failure -> {
               LOG.log(Level.ERROR, "fatal failure of " + node.id(), failure);
               failures.add(failure);
@@ -119,8 +119,8 @@ public final class InProcessCluster implements Closeable {
             clock));
   }
 
-  private static NodeConfiguration patient(NodeConfiguration node) {
-    return node.role() instanceof NodeConfiguration.MasterRole master
+  private static NodeConfiguration withMaxElectionTimeout(NodeConfiguration node) {
+    return node.role() instanceof NodeConfiguration.MasterConfig master
         ? JsonRecordMapper.with(
             node,
             "role",

@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -31,31 +31,31 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/// The layout of a single-machine cluster: a [ClusterDirectory] with a configuration file and data
+/// The layout of a single-machine cluster: a [ClusterAdminDirectory] with a configuration file and data
 /// directory per node. The nodes use simulated host names, `machine-1` and so on.
 public final class LocalCluster {
-  private static final List<Peer.Role> ROLES =
-      List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY);
+  private static final List<PeerIdentity.Role> ROLES =
+      List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY);
   private static final String DISK_CAPACITY = "32G";
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
   private static final int ZONES = 3;
   private static final int S3_PORT = 10_201;
   private static final int LAST_PORT = 32_000;
 
-  private final ClusterDirectory directory;
+  private final ClusterAdminDirectory directory;
   private final List<NodeConfiguration> nodes;
 
   /// The node counts and addresses of a new cluster.
   ///
   /// @param address maps a node name to its IP address
-  public record Shape(int masters, int datanodes, int gateways, UnaryOperator<String> address) {
+  public record ClusterTopology(int masters, int datanodes, int gateways, UnaryOperator<String> address) {
     /// With one address for all.
-    public Shape(int masters, int datanodes, int gateways, String address) {
+    public ClusterTopology(int masters, int datanodes, int gateways, String address) {
       this(masters, datanodes, gateways, _ -> address);
     }
   }
 
-  private LocalCluster(ClusterDirectory directory) throws IOException {
+  private LocalCluster(ClusterAdminDirectory directory) throws IOException {
     this.directory = directory;
     var found = new ArrayList<NodeConfiguration>();
     for (var role : ROLES) {
@@ -69,26 +69,26 @@ public final class LocalCluster {
   /// Creates a cluster on free ports, without starting it.
   ///
   /// @throws StorageException if the directory is in use, its path is too long or no port is free
-  public static LocalCluster create(ClusterDirectory directory, Shape shape) throws IOException {
+  public static LocalCluster create(ClusterAdminDirectory directory, ClusterTopology shape) throws IOException {
     directory.requireUnused();
-    GatewayWiring.requireFits(directory.path().resolve("gateway-1/nbd.sock"));
-    DirectoryLock.makePrivate(directory.path());
+    GatewayBootstrap.checkSocketPath(directory.path().resolve("gateway-1/nbd.sock"));
+    DirectoryLock.createPrivate(directory.path());
     Files.createDirectories(directory.path().resolve("configs"));
     var taken = new HashSet<Integer>();
     var masters = new ArrayList<String>();
-    var ofMasters = new ArrayList<Map<String, Object>>();
+    var masterConfigs = new ArrayList<Map<String, Object>>();
     for (int number = 1; number <= shape.masters(); number++) {
-      var keys = common(Peer.Role.MASTER, number, shape, 9000, taken);
+      var keys = commonSettings(PeerIdentity.Role.MASTER, number, shape, 9000, taken);
       keys.put("raft_port", freePort(String.valueOf(keys.get("address")), 9100 + number, taken));
       masters.add(keys.get("address") + ":" + keys.get("port"));
-      ofMasters.add(keys);
+      masterConfigs.add(keys);
     }
-    for (var keys : ofMasters) {
+    for (var keys : masterConfigs) {
       keys.put("peers", String.join(",", masters));
       write(directory, keys);
     }
     for (int number = 1; number <= shape.datanodes(); number++) {
-      var keys = common(Peer.Role.DATANODE, number, shape, 10_000, taken);
+      var keys = commonSettings(PeerIdentity.Role.DATANODE, number, shape, 10_000, taken);
       keys.put("master_address", String.join(",", masters));
       keys.put("zone", "zone-" + (1 + (number - 1) % ZONES));
       keys.put(
@@ -96,12 +96,12 @@ public final class LocalCluster {
       write(directory, keys);
     }
     for (int number = 1; number <= shape.gateways(); number++) {
-      var keys = common(Peer.Role.GATEWAY, number, shape, 10_100, taken);
+      var keys = commonSettings(PeerIdentity.Role.GATEWAY, number, shape, 10_100, taken);
       keys.put("master_address", String.join(",", masters));
       write(directory, keys);
     }
     var cluster = new LocalCluster(directory);
-    directory.found(cluster.nodes);
+    directory.initialize(cluster.nodes);
     return cluster;
   }
 
@@ -127,7 +127,7 @@ public final class LocalCluster {
   public List<String> s3Urls() {
     var urls = new ArrayList<String>();
     for (var node : nodes) {
-      if (node.role() instanceof NodeConfiguration.GatewayRole gateway && gateway.s3() != null) {
+      if (node.role() instanceof NodeConfiguration.GatewayConfig gateway && gateway.s3() != null) {
         urls.add(gateway.s3().url());
       }
     }
@@ -137,7 +137,7 @@ public final class LocalCluster {
   /// Opens an existing cluster.
   ///
   /// @throws StorageException.InvalidArgument if the directory only administers a remote cluster
-  public static LocalCluster open(ClusterDirectory directory) throws IOException {
+  public static LocalCluster open(ClusterAdminDirectory directory) throws IOException {
     var cluster = new LocalCluster(directory);
     if (cluster.nodes.isEmpty()) {
       throw new StorageException.InvalidArgument(
@@ -155,7 +155,7 @@ public final class LocalCluster {
         .formatted(random.nextInt(1, 255), random.nextInt(256), random.nextInt(1, 255));
   }
 
-  public ClusterDirectory directory() {
+  public ClusterAdminDirectory directory() {
     return directory;
   }
 
@@ -184,7 +184,7 @@ public final class LocalCluster {
   public SortedMap<String, Path> nbdSockets() {
     var sockets = new TreeMap<String, Path>();
     for (var node : nodes) {
-      if (node.role() instanceof NodeConfiguration.GatewayRole gateway) {
+      if (node.role() instanceof NodeConfiguration.GatewayConfig gateway) {
         sockets.put(node.id(), gateway.nbdSocket());
       }
     }
@@ -193,10 +193,10 @@ public final class LocalCluster {
 
   /// The address of a volume for NBD clients.
   public static String nbdUri(Path socket, String volume) {
-    return GatewayWiring.uri(socket, volume);
+    return GatewayBootstrap.uri(socket, volume);
   }
 
-  /// Points the [directory's socket][ClusterDirectory#nbdSocket] at this gateway, like a floating
+  /// Points the [directory's socket][ClusterAdminDirectory#nbdSocket] at this gateway, like a floating
   /// IP address, so that clients reconnect to it.
   ///
   /// @throws IOException if the link cannot be replaced
@@ -211,8 +211,8 @@ public final class LocalCluster {
   /// Returns the nodes that the leader does not consider up, except those that were ever revoked.
   ///
   /// @throws ClusterException if no leader responds
-  private List<String> absent(AdminClient admin) throws IOException {
-    var status = admin.call(new AdminRequest.Status(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
+  private List<String> missingNodes(AdminClient admin) throws IOException {
+    var status = admin.call(new AdminRequest.GetStatus(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
     var halted = status.haltReason();
     if (halted.isPresent()) {
       // Waiting does not help after a rollback.
@@ -224,18 +224,18 @@ public final class LocalCluster {
     status.masters().members().forEach(member -> present.add(member.node()));
     status.masters().silent().forEach(present::remove);
     status.datanodes().stream()
-        .filter(ClusterStatus.Datanode::up)
+        .filter(ClusterStatus.DatanodeInfo::up)
         .forEach(datanode -> present.add(datanode.status().node()));
     status.gateways().stream()
         .filter(gateway -> gateway.up() && isServing(gateway.node()))
         .forEach(gateway -> present.add(gateway.node()));
     var removed =
         admin
-            .call(new AdminRequest.ListEnrolled(-1), STATUS_TIMEOUT, STATUS_TIMEOUT)
+            .call(new AdminRequest.ListEnrolledPeers(-1), STATUS_TIMEOUT, STATUS_TIMEOUT)
             .enrolled()
             .stream()
             .filter(each -> each.revocations() > 0)
-            .map(Enrolled::peer)
+            .map(EnrolledPeer::peer)
             .toList();
     return nodes.stream()
         .filter(node -> !present.contains(node.id()) && !removed.contains(node.peer()))
@@ -250,20 +250,20 @@ public final class LocalCluster {
   public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(100));
     try (var admin = AdminClient.open(directory.credentials())) {
-      String why;
+      String reason;
       do {
         try {
-          var absent = absent(admin);
-          if (absent.isEmpty()) {
+          var missingNodes = missingNodes(admin);
+          if (missingNodes.isEmpty()) {
             return;
           }
-          why = "no response from " + String.join(", ", absent);
+          reason = "no response from " + String.join(", ", missingNodes);
         } catch (ClusterException e) {
-          why = String.valueOf(e.getMessage());
+          reason = String.valueOf(e.getMessage());
         }
       } while (wanted.getAsBoolean() && retries.awaitNextAttempt());
       throw new StorageException.Failed(
-          "the cluster in %s is not ready: %s".formatted(directory.path(), why));
+          "the cluster in %s is not ready: %s".formatted(directory.path(), reason));
     }
   }
 
@@ -280,8 +280,8 @@ public final class LocalCluster {
     }
   }
 
-  private static Map<String, Object> common(
-      Peer.Role role, int number, Shape shape, int basePort, Set<Integer> taken)
+  private static Map<String, Object> commonSettings(
+      PeerIdentity.Role role, int number, ClusterTopology shape, int basePort, Set<Integer> taken)
       throws IOException {
     var name = name(role, number);
     var address = shape.address().apply(name);
@@ -296,26 +296,26 @@ public final class LocalCluster {
 
   /// The ports of an address in another network namespace cannot be tried from here.
   private static int freePort(String address, int wanted, Set<Integer> taken) throws IOException {
-    boolean isOurs = Ports.isFree(address, 0);
+    boolean isLocal = PortChecker.isFree(address, 0);
     for (int port = wanted; port < LAST_PORT; port += 10) {
-      if ((!isOurs || Ports.isFree(address, port)) && taken.add(port)) {
+      if ((!isLocal || PortChecker.isFree(address, port)) && taken.add(port)) {
         return port;
       }
     }
     throw new StorageException.Busy("no free port at or above %d on %s".formatted(wanted, address));
   }
 
-  private static void write(ClusterDirectory directory, Map<String, Object> keys)
+  private static void write(ClusterAdminDirectory directory, Map<String, Object> keys)
       throws IOException {
-    ClusterDirectory.write(
+    ClusterAdminDirectory.write(
         file(directory, String.valueOf(keys.get("node_id"))), Json.writePretty(keys) + "\n");
   }
 
-  private static String name(Peer.Role role, int number) {
+  private static String name(PeerIdentity.Role role, int number) {
     return JsonRecordMapper.enumName(role) + "-" + number;
   }
 
-  private static Path file(ClusterDirectory directory, String name) {
+  private static Path file(ClusterAdminDirectory directory, String name) {
     return directory.path().resolve("configs").resolve(name + ".json");
   }
 }

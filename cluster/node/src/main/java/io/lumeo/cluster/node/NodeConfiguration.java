@@ -2,9 +2,9 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.datanode.Datanode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -35,8 +35,8 @@ public record NodeConfiguration(
     @Nullable Path logDirectory,
     List<String> masters,
     @Nullable String joinToken,
-    Timings timings,
-    Role role,
+    ClusterTimeouts timings,
+    RoleConfig role,
     List<String> apiTrustedAddresses) {
   static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
@@ -47,15 +47,15 @@ public record NodeConfiguration(
   private static final long MAX_CACHE_BYTES = 16L << 30;
 
   /// Role-specific settings.
-  public sealed interface Role {}
+  public sealed interface RoleConfig {}
 
   /// The settings of a master.
   ///
   /// @param firstElectionTimeout applies right after startup; the file sets one value for both
   ///     timeouts
-  public record MasterRole(
+  public record MasterConfig(
       int raftPort, Duration electionTimeout, Duration firstElectionTimeout, long maxLogBytes)
-      implements Role {}
+      implements RoleConfig {}
 
   /// The settings of a datanode.
   ///
@@ -63,40 +63,40 @@ public record NodeConfiguration(
   /// @param readThreads of one disk
   /// @param readCacheBytes shared out evenly among the disks; 0 for no cache
   /// @param asyncWal whether the flush of an NBD client need not wait for these disks
-  public record DatanodeRole(
+  public record DatanodeConfig(
       String zone,
-      List<Disk> disks,
+      List<DiskConfig> disks,
       int maxConcurrentWrites,
       int readThreads,
       long readCacheBytes,
       boolean asyncWal)
-      implements Role {}
+      implements RoleConfig {}
 
   /// The settings of a gateway.
   ///
   /// @param nbdAddress on loopback; null for the socket alone
   /// @param s3 null if it serves none
-  public record GatewayRole(
+  public record GatewayConfig(
       Path nbdSocket, @Nullable InetSocketAddress nbdAddress, @Nullable S3Endpoint s3)
-      implements Role {}
+      implements RoleConfig {}
 
   /// A disk of a datanode.
   ///
   /// @param capacityBytes may grow, and never shrinks; 0 for nine tenths of what is free
-  public record Disk(String name, Path directory, long capacityBytes, boolean performance) {}
+  public record DiskConfig(String name, Path directory, long capacityBytes, boolean performance) {}
 
   /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its
   /// directory.
   ///
   /// @throws StorageException.InvalidArgument naming a key that is unknown, missing or wrong
-  public static NodeConfiguration read(Path file, Peer.Role role) throws IOException {
-    var keys = Keys.read(file);
+  public static NodeConfiguration read(Path file, PeerIdentity.Role role) throws IOException {
+    var keys = NodeConfigParser.read(file);
     var id = keys.name("node_id");
     var address = keys.text("address").orElse("127.0.0.1");
     int port = (int) keys.number("port", 1, MAX_PORT, defaultPort(role));
     var data = keys.path("data_dir").orElseGet(() -> keys.missing("data_dir", file));
     var masters = new ArrayList<>(keys.addresses("master_address"));
-    if (role == Peer.Role.MASTER) {
+    if (role == PeerIdentity.Role.MASTER) {
       masters.addAll(keys.addresses("peers"));
     } else if (masters.isEmpty()) {
       keys.missing("master_address", masters);
@@ -126,27 +126,27 @@ public record NodeConfiguration(
   }
 
   /// Returns the warnings logged at startup for settings that weaken durability or security.
-  public List<String> notes() {
-    var notes = new ArrayList<String>();
-    if (role instanceof DatanodeRole datanode && datanode.asyncWal()) {
-      notes.add(
+  public List<String> warnings() {
+    var warnings = new ArrayList<String>();
+    if (role instanceof DatanodeConfig datanode && datanode.asyncWal()) {
+      warnings.add(
           "'wal_sync_mode' is async: a power cut of the whole cluster may lose the last seconds of flushed writes");
     }
     if (!apiTrustedAddresses.isEmpty()) {
-      notes.add(
+      warnings.add(
           "all clients connecting from %s have administrator access to the REST API"
               .formatted(String.join(", ", apiTrustedAddresses)));
     }
-    return notes;
+    return warnings;
   }
 
   /// Returns the node's identity.
-  public Peer peer() {
-    return new Peer(
+  public PeerIdentity peer() {
+    return new PeerIdentity(
         switch (role) {
-          case MasterRole _ -> Peer.Role.MASTER;
-          case DatanodeRole _ -> Peer.Role.DATANODE;
-          case GatewayRole _ -> Peer.Role.GATEWAY;
+          case MasterConfig _ -> PeerIdentity.Role.MASTER;
+          case DatanodeConfig _ -> PeerIdentity.Role.DATANODE;
+          case GatewayConfig _ -> PeerIdentity.Role.GATEWAY;
         },
         id);
   }
@@ -169,18 +169,18 @@ public record NodeConfiguration(
     return dataDirectory.resolve("raft");
   }
 
-  ReplicatedLog.Member member(MasterRole master) {
-    return new ReplicatedLog.Member(id, endpoint(), endpoint(master.raftPort()));
+  ReplicatedLog.RaftMember member(MasterConfig master) {
+    return new ReplicatedLog.RaftMember(id, endpoint(), endpoint(master.raftPort()));
   }
 
-  private static int defaultPort(Peer.Role role) {
-    return role == Peer.Role.MASTER ? 9000 : role == Peer.Role.DATANODE ? 10_001 : 10_101;
+  private static int defaultPort(PeerIdentity.Role role) {
+    return role == PeerIdentity.Role.MASTER ? 9000 : role == PeerIdentity.Role.DATANODE ? 10_001 : 10_101;
   }
 
   /// The heartbeat interval is at most a third of the suspect timeout, so that one late heartbeat
   /// is harmless.
-  private static Timings timings(Keys keys) throws StorageException {
-    var standard = Timings.STANDARD;
+  private static ClusterTimeouts timings(NodeConfigParser keys) throws StorageException {
+    var standard = ClusterTimeouts.STANDARD;
     long millis =
         keys.number(
             "heartbeat_interval",
@@ -190,41 +190,41 @@ public record NodeConfiguration(
     return JsonRecordMapper.with(standard, "heartbeat", Duration.ofMillis(millis));
   }
 
-  private static MasterRole master(Keys keys, int port) throws StorageException {
+  private static MasterConfig master(NodeConfigParser keys, int port) throws StorageException {
     int raftPort = (int) keys.number("raft_port", 1, MAX_PORT, port + 100L);
     var election =
         Duration.ofMillis(
             keys.number("election_timeout", 100, MAX_ELECTION_TIMEOUT.toMillis(), 500));
-    return new MasterRole(
+    return new MasterConfig(
         raftPort, election, election, keys.size("raft_log_max_size", 1 << 20, 64 << 20));
   }
 
-  private static DatanodeRole datanode(Keys keys, Path data) throws StorageException {
+  private static DatanodeConfig datanode(NodeConfigParser keys, Path data) throws StorageException {
     var mode = keys.text("wal_sync_mode").orElse("sync");
     if (!mode.equals("sync") && !mode.equals("async")) {
-      throw keys.wrong("wal_sync_mode", "must be 'sync' or 'async', not '%s'".formatted(mode));
+      throw keys.invalid("wal_sync_mode", "must be 'sync' or 'async', not '%s'".formatted(mode));
     }
     long cacheBytes = keys.size("read_cache_size", 0, 0);
     if (cacheBytes > MAX_CACHE_BYTES) {
-      throw keys.wrong(
+      throw keys.invalid(
           "read_cache_size", "must be at most 16G; the kernel page cache uses the remaining memory");
     }
-    var disks = new ArrayList<Disk>();
-    for (var disk : keys.blocks("disks")) {
+    var disks = new ArrayList<DiskConfig>();
+    for (var disk : keys.sections("disks")) {
       var name = disk.name("name");
       var directory = disk.path("path").orElse(data.resolve(name));
       if (disks.stream()
           .anyMatch(it -> it.name().equals(name) || it.directory().equals(directory))) {
-        throw disk.wrong("name", "and 'path' must be unique for each disk");
+        throw disk.invalid("name", "and 'path' must be unique for each disk");
       }
       disks.add(
-          new Disk(name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
+          new DiskConfig(name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
       disk.finish();
     }
     if (disks.isEmpty()) {
-      disks.add(new Disk("disk-1", data.resolve("disk-1"), 0, false));
+      disks.add(new DiskConfig("disk-1", data.resolve("disk-1"), 0, false));
     }
-    return new DatanodeRole(
+    return new DatanodeConfig(
         keys.text("zone").orElse("default"),
         List.copyOf(disks),
         (int) keys.number("max_concurrent_writes", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT),
@@ -233,15 +233,15 @@ public record NodeConfiguration(
         mode.equals("async"));
   }
 
-  private static GatewayRole gateway(Keys keys, Path data) throws StorageException {
+  private static GatewayConfig gateway(NodeConfigParser keys, Path data) throws StorageException {
     var socket = keys.path("nbd_socket").orElse(data.resolve("nbd.sock"));
     var tcp = keys.socketAddress("nbd_address").orElse(null);
     if (tcp != null && !tcp.getAddress().isLoopbackAddress()) {
-      throw keys.wrong(
+      throw keys.invalid(
           "nbd_address",
           "must be a loopback address because NBD is unauthenticated; listen on 127.0.0.1"
               + " and run a gateway on each machine that uses volumes");
     }
-    return new GatewayRole(socket, tcp, S3Endpoint.read(keys).orElse(null));
+    return new GatewayConfig(socket, tcp, S3Endpoint.read(keys).orElse(null));
   }
 }

@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 /// @param certificates null for plain HTTP, which is allowed only on loopback
 public record S3Endpoint(
     InetSocketAddress address, @Nullable String domain, @Nullable TlsCertificateFiles certificates) {
-  static Optional<S3Endpoint> read(Keys keys) throws StorageException {
+  static Optional<S3Endpoint> read(NodeConfigParser keys) throws StorageException {
     var address = keys.socketAddress("s3_address");
     var chain = keys.path("s3_certificate");
     var key = keys.path("s3_key");
     if (chain.isPresent() != key.isPresent() || (chain.isPresent() && address.isEmpty())) {
-      throw keys.wrong("s3_certificate", "and 's3_key' must be set together and require 's3_address'");
+      throw keys.invalid("s3_certificate", "and 's3_key' must be set together and require 's3_address'");
     }
     if (chain.isEmpty() && address.filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
-      throw keys.wrong(
+      throw keys.invalid(
           "s3_address",
           "requires TLS unless it is a loopback address; set 's3_certificate' and"
               + " 's3_key', or listen on 127.0.0.1");
@@ -29,7 +29,7 @@ public record S3Endpoint(
     var domain = keys.text("s3_domain").map(it -> it.toLowerCase(Locale.ROOT)).orElse(null);
     if (domain != null
         && (address.isEmpty() || !domain.matches("([a-z0-9-]+\\.)*[a-z][a-z0-9-]*"))) {
-      throw keys.wrong(
+      throw keys.invalid(
           "s3_domain",
           "must be a DNS name without scheme or port, such as s3.example.com, and needs 's3_address'");
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodeConfigurationTest {
   @TempDir Path directory;
 
-  private NodeConfiguration read(String name, Peer.Role role, String text) throws IOException {
+  private NodeConfiguration read(String name, PeerIdentity.Role role, String text) throws IOException {
     return NodeConfiguration.read(Files.writeString(directory.resolve(name), text), role);
   }
 
@@ -27,19 +27,19 @@ class NodeConfigurationTest {
     var master =
         read(
             "m.json",
-            Peer.Role.MASTER,
+            PeerIdentity.Role.MASTER,
             """
             {\t"node_id": "master-2", "address": "fd00::2", "port": 9000, "data_dir": "state",
              "peers": ["m1:9000", "[fd00::3]:9000"], "election_timeout": 5000, "raft_log_max_size": 2097152}
             """);
 
-    assertThat(master.peer()).isEqualTo(new Peer(Peer.Role.MASTER, "master-2"));
+    assertThat(master.peer()).isEqualTo(new PeerIdentity(PeerIdentity.Role.MASTER, "master-2"));
     assertThat(master.endpoint()).isEqualTo("[fd00::2]:9000");
     assertThat(master.dataDirectory()).isEqualTo(directory.resolve("state"));
     assertThat(master.masters()).containsExactly("m1:9000", "[fd00::3]:9000");
     assertThat(master.role())
         .isEqualTo(
-            new NodeConfiguration.MasterRole(
+            new NodeConfiguration.MasterConfig(
                 9100, Duration.ofSeconds(5), Duration.ofSeconds(5), 2 << 20));
   }
 
@@ -48,7 +48,7 @@ class NodeConfigurationTest {
     var datanode =
         read(
             "d.yaml",
-            Peer.Role.DATANODE,
+            PeerIdentity.Role.DATANODE,
             """
             node_id: datanode-1
             data_dir: /data
@@ -66,13 +66,13 @@ class NodeConfigurationTest {
 
     assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
     assertThat(datanode.timings().heartbeat()).hasSeconds(1);
-    assertThat(datanode.notes()).singleElement().asString().contains("may lose the last seconds");
+    assertThat(datanode.warnings()).singleElement().asString().contains("may lose the last seconds");
     var disks =
         List.of(
-            new NodeConfiguration.Disk("big", Path.of("/disks/big"), 4L << 40, false),
-            new NodeConfiguration.Disk("fast", Path.of("/data/fast"), 0, true));
+            new NodeConfiguration.DiskConfig("big", Path.of("/disks/big"), 4L << 40, false),
+            new NodeConfiguration.DiskConfig("fast", Path.of("/data/fast"), 0, true));
     assertThat(datanode.role())
-        .isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8, 1 << 30, true));
+        .isEqualTo(new NodeConfiguration.DatanodeConfig("east", disks, 100, 8, 1 << 30, true));
   }
 
   @ParameterizedTest
@@ -96,7 +96,7 @@ class NodeConfigurationTest {
           GATEWAY  | nbd_address: 0.0.0.0:10809         | NBD is unauthenticated
           GATEWAY  | node_id: twice                     | invalid YAML
           """)
-  void aMistakeIsNamed(Peer.Role role, String line, String message) {
+  void errorsNameTheKey(PeerIdentity.Role role, String line, String message) {
     var text = "node_id: n\ndata_dir: d\nmaster_address: m:1\n" + line;
 
     assertThatThrownBy(() -> read("n.yaml", role, text))

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// index that it has applied, and rejects lower ones with `STALE`. A *session* is the in-memory
 /// right of one gateway to write a replica in one generation. Its writes are numbered from 1 and
 /// applied in order, exactly once.
-public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
+public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest<R> {
   /// The sequence number of a [Read] outside a session.
   long CLOSED = -1;
 
@@ -27,7 +27,7 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// Fails with `STALE`, `NO_SESSION`, `OUT_OF_ORDER`, `NOT_FOUND`, `DAMAGED` or `FAILED`. After
   /// `NO_SPACE`, nothing was applied, and the session permanently rejects this and all later
   /// mutations.
-  sealed interface Mutation extends DatanodeRequest<Done> {
+  sealed interface Mutation extends DatanodeRequest<Ack> {
     long pid();
 
     long generation();
@@ -47,39 +47,39 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// Zeroes a range.
   ///
   /// @param punch whether to free the blocks that lie entirely within the range
-  record Zero(
+  record WriteZeroes(
       long pid, long generation, long sequence, long offset, long lengthBytes, boolean punch)
       implements Mutation {}
 
   /// Makes the session's changes up to `sequence` durable. Fails as a [Mutation] does.
-  record Flush(long pid, long generation, long sequence) implements DatanodeRequest<Done> {}
+  record Flush(long pid, long generation, long sequence) implements DatanodeRequest<Ack> {}
 
   /// Reads data and verifies its checksums.
   ///
   /// @param sequence the sequence number that the live session of `generation` must have reached;
   ///     or [#CLOSED], which requires a complete replica of at least this generation
   record Read(long pid, long generation, long sequence, long offset, int lengthBytes)
-      implements DatanodeRequest<Data> {}
+      implements DatanodeRequest<DataReply> {}
 
-  record Data(MemorySegment bytes) {}
+  record DataReply(MemorySegment bytes) {}
 
   /// Returns the blocks that hold data. Has the same preconditions as a [Read].
-  record Allocation(long pid, long generation, long sequence) implements DatanodeRequest<Blocks> {}
+  record GetAllocation(long pid, long generation, long sequence) implements DatanodeRequest<BlockBitmap> {}
 
   /// Returns the blocks that may differ between two closed extents, both complete on this datanode.
-  record Difference(long pid, long generation, long otherPid, long otherGeneration)
-      implements DatanodeRequest<Blocks> {}
+  record DiffExtents(long pid, long generation, long otherPid, long otherGeneration)
+      implements DatanodeRequest<BlockBitmap> {}
 
   /// A set of block numbers.
   ///
-  /// @param words in the format of `BitSet.toLongArray`
-  record Blocks(List<Long> words) {
-    public static Blocks of(BitSet blocks) {
-      return new Blocks(Arrays.stream(blocks.toLongArray()).boxed().toList());
+  /// @param bits in the format of `BitSet.toLongArray`
+  record BlockBitmap(List<Long> bits) {
+    public static BlockBitmap of(BitSet blocks) {
+      return new BlockBitmap(Arrays.stream(blocks.toLongArray()).boxed().toList());
     }
 
     public BitSet toBitSet() {
-      return BitSet.valueOf(words.stream().mapToLong(Long::longValue).toArray());
+      return BitSet.valueOf(bits.stream().mapToLong(Long::longValue).toArray());
     }
   }
 
@@ -88,29 +88,29 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// Returns the blocks that a resync must compare. Has the same preconditions as a [#CLOSED] read.
   ///
   /// @param since the cursor from an earlier reply of this datanode, or null
-  record Survey(long pid, long generation, @Nullable Mark since)
-      implements DatanodeRequest<Surveyed> {}
+  record GetChangedBlocks(long pid, long generation, @Nullable ChangeCursor since)
+      implements DatanodeRequest<ChangedBlocksReply> {}
 
-  /// The reply to a [Survey].
+  /// The reply to a [GetChangedBlocks].
   ///
   /// @param changed the blocks that changed after `since`; null if unknown
-  record Surveyed(
-      Mark mark, Blocks mapped, @Nullable Blocks changed, @Nullable ReplicaLabel label) {}
+  record ChangedBlocksReply(
+      ChangeCursor cursor, BlockBitmap mapped, @Nullable BlockBitmap changed, @Nullable ReplicaLabel label) {}
 
   /// A position in the change history of one replica.
-  record Mark(long log, long tick) {}
+  record ChangeCursor(long log, long tick) {}
 
   /// Reads one block. Has the same preconditions as a [#CLOSED] read.
   ///
   /// @param sha256 the hex hash of the sender's block; if it matches, no data is returned
-  record Fetch(long pid, long generation, int block, @Nullable String sha256)
-      implements DatanodeRequest<Data> {}
+  record FetchBlock(long pid, long generation, int block, @Nullable String sha256)
+      implements DatanodeRequest<DataReply> {}
 
   // From masters
 
   /// Fences replicas: ends their sessions and resyncs, waits for in-flight I/O, flushes, and then
   /// persists a new generation. Idempotent; a retry does not affect the session.
-  record Prepare(List<Preparation> extents) implements DatanodeRequest<Prepared> {}
+  record PrepareReplicas(List<PrepareEntry> extents) implements DatanodeRequest<PrepareReply> {}
 
   /// The new generation of one replica.
   ///
@@ -118,7 +118,7 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   ///     was never opened, which is created if absent
   /// @param origin if `base` is 0, the parent of the new extent, or 0 for an empty extent
   /// @param originGeneration the local parent must be complete and of at least this generation
-  record Preparation(
+  record PrepareEntry(
       long pid,
       long generation,
       long base,
@@ -126,10 +126,10 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       long originGeneration,
       boolean thin,
       boolean pinned,
-      Session session,
+      SessionMode session,
       @Nullable ReplicaLabel label) {
     /// Creates an entry that leaves the label unchanged.
-    public Preparation(
+    public PrepareEntry(
         long pid,
         long generation,
         long base,
@@ -137,13 +137,13 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
         long originGeneration,
         boolean thin,
         boolean pinned,
-        Session session) {
+        SessionMode session) {
       this(pid, generation, base, origin, originGeneration, thin, pinned, session, null);
     }
   }
 
-  /// The kind of session that a [Preparation] starts.
-  enum Session {
+  /// The kind of session that a [PrepareEntry] starts.
+  enum SessionMode {
     NONE,
     /// On a closed extent: all replicas begin with the same content.
     FRESH,
@@ -152,10 +152,10 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     REPLAY
   }
 
-  /// The reply to a [Prepare].
+  /// The reply to a [PrepareReplicas].
   ///
   /// @param extents in the order of the request
-  record Prepared(List<PrepareResult> extents) {}
+  record PrepareReply(List<PrepareResult> extents) {}
 
   /// The result for one replica.
   ///
@@ -164,9 +164,9 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   ///     changed the replica, or a `REPLAY` session without a flush. Replicas at equal positions
   ///     have equal content.
   record PrepareResult(
-      long pid, ClusterException.@Nullable Code failure, @Nullable Position position) {}
+      long pid, ClusterException.@Nullable Code failure, @Nullable SessionPosition position) {}
 
-  record Position(long generation, long sequence) {}
+  record SessionPosition(long generation, long sequence) {}
 
   /// Starts or polls the resync of a replica, which copies only the blocks that differ. The
   /// datanode replies when the resync ends, or after about a second with its progress. A resync is
@@ -181,27 +181,27 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   ///     be read concurrently
   /// @param bytesPerSecond the limit shared by all throttled resyncs of this datanode, or 0 for
   ///     none
-  record Sync(
+  record Resync(
       long pid,
-      long decision,
+      long commandIndex,
       long round,
-      SyncMode mode,
+      ResyncMode mode,
       long generation,
       long origin,
       boolean thin,
       boolean pinned,
       List<String> sources,
       long bytesPerSecond)
-      implements DatanodeRequest<SyncProgress> {
+      implements DatanodeRequest<ResyncProgress> {
     /// Returns a copy with different sources.
-    public Sync from(List<String> others) {
-      return new Sync(
-          pid, decision, round, mode, generation, origin, thin, pinned, others, bytesPerSecond);
+    public Resync withSources(List<String> others) {
+      return new Resync(
+          pid, commandIndex, round, mode, generation, origin, thin, pinned, others, bytesPerSecond);
     }
   }
 
-  /// The purpose of a [Sync].
-  enum SyncMode {
+  /// The purpose of a [Resync].
+  enum ResyncMode {
     /// Copies from an extent that is being written. The replica stays `SYNCING` and remembers the
     /// source's cursor, so the next round examines only later changes.
     PRECOPY,
@@ -215,30 +215,30 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// The progress of a resync.
   ///
   /// @param copiedBytes the bytes copied in this round
-  record SyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
+  record ResyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
 
-  /// A [Sync] of a fragment, which may have [#COMPUTED] among its sources.
-  record SyncFragment(Sync sync, Stripe stripe, @Nullable ReplicaLabel label)
-      implements DatanodeRequest<SyncProgress> {
+  /// A [Resync] of a fragment, which may have [#COMPUTED] among its sources.
+  record ResyncFragment(Resync resync, Stripe stripe, @Nullable ReplicaLabel label)
+      implements DatanodeRequest<ResyncProgress> {
     /// A pseudo-address: the blocks are reconstructed from the rest of the stripe.
     public static final String COMPUTED = "the stripe";
   }
 
   /// Compares the fragments with the original, starting at row `first`, for about one heartbeat
   /// interval. Fails if any of them cannot be read.
-  record CheckRows(Stripe stripe, int first) implements DatanodeRequest<Checked> {}
+  record VerifyStripe(Stripe stripe, int first) implements DatanodeRequest<VerifyStripeReply> {}
 
-  /// The reply to [CheckRows].
+  /// The reply to [VerifyStripe].
   ///
   /// @param next the first row that has not been verified
-  record Checked(boolean consistent, int next) {}
+  record VerifyStripeReply(boolean consistent, int next) {}
 
   /// Deletes replicas, except those that have applied a later command.
-  record Delete(long decision, List<Long> pids) implements DatanodeRequest<Done> {}
+  record DeleteReplicas(long commandIndex, List<Long> pids) implements DatanodeRequest<Ack> {}
 
   /// Makes replicas thin or thick, except those provisioned by a later command.
-  record Provision(long decision, List<Long> pids, boolean thin, boolean pinned)
-      implements DatanodeRequest<Done> {}
+  record SetProvisioning(long commandIndex, List<Long> pids, boolean thin, boolean pinned)
+      implements DatanodeRequest<Ack> {}
 
   /// Lists a page of the replicas that changed after `sinceVersion`, in pid order. Version 0 lists
   /// all present replicas; otherwise removed replicas are included as `ABSENT`.
@@ -246,19 +246,19 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// @param incarnation the incarnation that the version belongs to; fails with `STALE` if it
   ///     differs or the version is too old
   record ListReplicas(long incarnation, long sinceVersion, long afterPid, int limit)
-      implements DatanodeRequest<Reports> {}
+      implements DatanodeRequest<ReplicaReportPage> {}
 
   /// Returns a report for each of these replicas, present or not.
-  record Inspect(List<Long> pids) implements DatanodeRequest<Reports> {}
+  record InspectReplicas(List<Long> pids) implements DatanodeRequest<ReplicaReportPage> {}
 
   /// A list of replica reports.
   ///
   /// @param status the datanode's status at the time of the reports
-  record Reports(DatanodeStatus status, List<ReplicaReport> replicas) {}
+  record ReplicaReportPage(DatanodeStatus status, List<ReplicaReport> replicas) {}
 
   /// The state of one replica.
   ///
-  /// @param provisioned the command index of the last applied [Provision], or 0
+  /// @param provisionIndex the command index of the last applied [SetProvisioning], or 0
   /// @param heldBlocks the blocks that no older extent on the same disk shares
   /// @param sharedBlocks the held blocks that a newer extent shares and would inherit
   /// @param mappedBlocks all blocks that hold data
@@ -266,9 +266,9 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       long pid,
       ReplicaState state,
       long generation,
-      long decision,
+      long commandIndex,
       boolean thin,
-      long provisioned,
+      long provisionIndex,
       int heldBlocks,
       int sharedBlocks,
       int mappedBlocks,
@@ -278,9 +278,9 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
         long pid,
         ReplicaState state,
         long generation,
-        long decision,
+        long commandIndex,
         boolean thin,
-        long provisioned,
+        long provisionIndex,
         int heldBlocks,
         int sharedBlocks,
         int mappedBlocks) {
@@ -288,9 +288,9 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
           pid,
           state,
           generation,
-          decision,
+          commandIndex,
           thin,
-          provisioned,
+          provisionIndex,
           heldBlocks,
           sharedBlocks,
           mappedBlocks,
@@ -299,34 +299,34 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   }
 
   /// Returns the counter values that restored masters must start above.
-  record AskHighest() implements DatanodeRequest<Highest> {}
+  record GetHighWaterMarks() implements DatanodeRequest<HighWaterMarks> {}
 
   /// The highest command index and pid that a datanode has seen, including those of deleted
   /// replicas.
-  record Highest(long decision, long pid) {}
+  record HighWaterMarks(long commandIndex, long pid) {}
 
   /// Reads or advances a datanode's *history marker*: a command index that the masters committed
   /// for this datanode before sending it. Masters that lack that record have been rolled back.
   ///
   /// @param node the expected receiver; any other datanode fails with `NOT_FOUND`
   /// @param marker stored before the reply if it is higher than the datanode's; 0 only reads
-  record CheckHistory(String node, long marker) implements DatanodeRequest<SeenHistory> {}
+  record CheckHistory(String node, long marker) implements DatanodeRequest<HistoryReply> {}
 
   /// The reply to a [CheckHistory].
   ///
   /// @param incarnation identifies the replying process
-  /// @param decision the highest command index that any of its replicas has applied
-  record SeenHistory(long incarnation, long marker, long decision) {}
+  /// @param commandIndex the highest command index that any of its replicas has applied
+  record HistoryReply(long incarnation, long marker, long commandIndex) {}
 
   /// Checks whether a datanode is alive.
   ///
   /// @param other the address of another datanode that the receiver should probe, or null
-  record Ping(@Nullable String other) implements DatanodeRequest<Done> {}
+  record Ping(@Nullable String other) implements DatanodeRequest<Ack> {}
 
   /// Verifies every checksum of one replica, and replies when finished.
-  record Verify(long pid) implements DatanodeRequest<Verified> {}
+  record VerifyReplica(long pid) implements DatanodeRequest<VerifyReplicaReply> {}
 
-  record Verified(long checkedBytes, long damagedBlocks) {}
+  record VerifyReplicaReply(long checkedBytes, long damagedBlocks) {}
 
   /// Controls the scrub, which verifies every checksum, and returns its progress.
   record Scrub(ScrubAction action) implements DatanodeRequest<ScrubProgress> {}

@@ -28,7 +28,7 @@ public interface EventLoop extends Executor {
 
   /// Runs a blocking `task` off the loop, concurrently with other such tasks. The result completes
   /// on the loop.
-  <T> CompletableFuture<T> blocking(Callable<T> task);
+  <T> CompletableFuture<T> runBlocking(Callable<T> task);
 
   /// Terminates the process because of a bug: continuing after a broken invariant could corrupt
   /// data.
@@ -37,7 +37,7 @@ public interface EventLoop extends Executor {
   /// Calls one of two callbacks when `future` completes. Unlike the future's own methods, this does
   /// not swallow errors: an exception from a callback, or a failure other than an [IOException], is
   /// [#fatal].
-  default <T> void when(
+  default <T> void onComplete(
       CompletableFuture<T> future,
       Consumer<? super T> success,
       Consumer<ClusterException> failure) {

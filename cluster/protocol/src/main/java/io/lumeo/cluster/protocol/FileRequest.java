@@ -7,11 +7,11 @@ import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.files.Segment;
-import io.lumeo.cluster.protocol.files.Span;
-import io.lumeo.cluster.protocol.files.Upload;
-import io.lumeo.cluster.protocol.status.CodingStatus;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.SortedMap;
@@ -20,63 +20,63 @@ import org.jspecify.annotations.Nullable;
 /// A metadata request from a file client to the leader. Requests never contain file data. Only a
 /// master that has confirmed its leadership answers queries, unless `stale` is set: then any master
 /// answers, and marks the reply as possibly stale.
-public sealed interface FileRequest<R extends Record> extends Request<R> {
+public sealed interface FileRequest<R extends Record> extends ClusterRequest<R> {
   /// Applies a change.
   ///
   /// @param id a random idempotency key; a retry has no effect and gets the same reply
-  record Change(long id, FileChange change) implements FileRequest<Changed> {}
+  record ApplyChange(long id, FileChange change) implements FileRequest<ChangeReply> {}
 
-  /// The reply to a [Change].
+  /// The reply to a [ApplyChange].
   ///
   /// @param id the id of the created object
   /// @param version the version with this id, if the object is a version and still exists
-  record Changed(long id, Instant at, @Nullable FileVersion version) {}
+  record ChangeReply(long id, Instant at, @Nullable FileVersion version) {}
 
   // Queries
 
-  record Head(String path) implements FileRequest<Found> {}
+  record Head(String path) implements FileRequest<VersionReply> {}
 
-  record GetVersion(long id, boolean stale) implements FileRequest<Found> {}
+  record GetVersion(long id, boolean stale) implements FileRequest<VersionReply> {}
 
-  record Found(@Nullable FileVersion version, boolean stale) {}
+  record VersionReply(@Nullable FileVersion version, boolean stale) {}
 
   record ListFiles(FileQuery query, boolean stale) implements FileRequest<FilePage> {}
 
   /// Lists a page of a version's spans, starting with the one that contains `position`. A leader
   /// that knows the version replies without confirming its leadership, so the locations may be
   /// stale.
-  record Locate(long version, long position) implements FileRequest<Located> {}
+  record LocateSpans(long version, long position) implements FileRequest<SpanPage> {}
 
   /// A page of spans and their segments.
   ///
   /// @param position the file offset of the first span
-  record Located(long position, List<Span> spans, List<Segment> segments) {}
+  record SpanPage(long position, List<FileSpan> spans, List<FileSegment> segments) {}
 
   /// Returns a multipart upload and a page of its parts.
-  record GetUpload(long id, int afterPart) implements FileRequest<Parts> {}
+  record GetUpload(long id, int afterPart) implements FileRequest<UploadPartPage> {}
 
-  record Parts(@Nullable Upload upload, List<Upload.Part> parts) {}
+  record UploadPartPage(@Nullable MultipartUpload upload, List<MultipartUpload.Part> parts) {}
 
   record ListUploads(String prefix, String afterPath, long afterId, int limit)
-      implements FileRequest<Uploads> {}
+      implements FileRequest<UploadPage> {}
 
-  record Uploads(List<Upload> uploads) {}
+  record UploadPage(List<MultipartUpload> uploads) {}
 
-  record ListRules() implements FileRequest<Rules> {}
+  record ListRules() implements FileRequest<RuleList> {}
 
-  record Rules(List<DirectoryRule> rules) {}
+  record RuleList(List<DirectoryRule> rules) {}
 
-  record GetProperty(String key) implements FileRequest<Property> {}
+  record GetProperty(String key) implements FileRequest<PropertyValue> {}
 
-  record Property(@Nullable String value) {}
+  record PropertyValue(@Nullable String value) {}
 
   /// Lists a page of the properties whose keys begin with `prefix`, starting at key `from`.
-  record ListProperties(String prefix, String from, int limit) implements FileRequest<Properties> {}
+  record ListProperties(String prefix, String from, int limit) implements FileRequest<PropertyPage> {}
 
   /// The reply to a [ListProperties].
   ///
   /// @param next the first key of the next page, or null
-  record Properties(SortedMap<String, String> values, @Nullable String next) {}
+  record PropertyPage(SortedMap<String, String> values, @Nullable String next) {}
 
   record GetTotals() implements FileRequest<FileTotals> {}
 
@@ -85,42 +85,42 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
   record GetHealth(long version) implements FileRequest<FileHealth> {}
 
   /// Lists the unhealthy versions among the next few thousand after `afterId`.
-  record ListImpaired(long afterId) implements FileRequest<Impaired> {}
+  record ListUnhealthyFiles(long afterId) implements FileRequest<UnhealthyFilePage> {}
 
-  /// The reply to a [ListImpaired].
+  /// The reply to a [ListUnhealthyFiles].
   ///
   /// @param next the id after which the next page begins; 0 after the last
-  record Impaired(List<FileHealth> files, long next) {}
+  record UnhealthyFilePage(List<FileHealth> files, long next) {}
 
-  record GetCoding() implements FileRequest<CodingStatus> {}
+  record GetErasureCodingStatus() implements FileRequest<ErasureCodingStatus> {}
 
   /// Seals idle segments that are to be erasure-coded, even if they are not full.
-  record SealForCoding() implements FileRequest<Done> {}
+  record SealForEncoding() implements FileRequest<Ack> {}
 
   /// Verifies every block of a fragment and reconstructs the damaged ones. Fails with `BUSY` if no
   /// replica responds; background repair then rebuilds the fragment.
-  record MendFragment(long pid) implements FileRequest<Mended> {}
+  record RepairFragment(long pid) implements FileRequest<RepairFragmentReply> {}
 
-  /// The reply to a [MendFragment].
+  /// The reply to a [RepairFragment].
   ///
   /// @param computedBytes the bytes reconstructed; 0 if the fragment was intact
-  record Mended(String node, long computedBytes) {}
+  record RepairFragmentReply(String node, long computedBytes) {}
 
   // Writing
 
   /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
   /// volume.
-  record TakeSegment(Redundancy redundancy, List<Long> avoid) implements FileRequest<Taken> {}
+  record AllocateSegment(RedundancyPolicy redundancy, List<Long> avoid) implements FileRequest<SegmentAssignment> {}
 
   /// The id of a segment, or 0 for none.
-  record Taken(long segment) {}
+  record SegmentAssignment(long segment) {}
 
   /// Sent after attaching the segment's volume. From then on, only this writer advances the
   /// segment's end.
-  record BeginAppending(long segment) implements FileRequest<Segment> {}
+  record BeginAppend(long segment) implements FileRequest<FileSegment> {}
 
   /// Keeps pending uploads alive.
-  record KeepDrafts(List<Long> drafts) implements FileRequest<Done> {}
+  record RenewPendingUploads(List<Long> pendingUploads) implements FileRequest<Ack> {}
 
   // Garbage collection
 
@@ -129,8 +129,8 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
   record Collect() implements FileRequest<FileTotals> {}
 
   /// Claims a sealed segment that is mostly garbage and is not being compacted.
-  record TakeSparse() implements FileRequest<Taken> {}
+  record ClaimSparseSegment() implements FileRequest<SegmentAssignment> {}
 
   /// Lists a page of a segment's spans; empty if the segment was deleted.
-  record ListSpans(long segment, int fromOffset) implements FileRequest<Located> {}
+  record ListSpans(long segment, int fromOffset) implements FileRequest<SpanPage> {}
 }

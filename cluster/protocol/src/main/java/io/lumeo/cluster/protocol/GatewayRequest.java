@@ -3,13 +3,13 @@ package io.lumeo.cluster.protocol;
 import java.util.List;
 
 /// A request from a master to a gateway.
-public sealed interface GatewayRequest<R extends Record> extends Request<R> {
+public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<R> {
   /// Flushes and closes open extents, and replies when they are closed. New writes reopen them,
   /// which the master delays as long as it needs them closed.
   ///
   /// @param pids the extents to close; empty for all extents of the volume
-  record Drain(Lease lease, List<Long> pids) implements GatewayRequest<Done> {}
+  record DrainExtents(VolumeLease lease, List<Long> pids) implements GatewayRequest<Ack> {}
 
   /// Releases a lease. Fails with `BUSY` if a client is using the volume.
-  record Recall(Lease lease) implements GatewayRequest<Done> {}
+  record RecallLease(VolumeLease lease) implements GatewayRequest<Ack> {}
 }

@@ -3,19 +3,19 @@ package io.lumeo.cluster.protocol;
 import org.jspecify.annotations.Nullable;
 
 /// A node's request to a master for a certificate. Keys are PEM-encoded.
-public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
+public sealed interface JoinRequest extends ClusterRequest<JoinRequest.CertificateReply> {
   /// Redeems a join token. A retry with the same node and key succeeds.
-  record Join(String secret, Peer node, String publicKey) implements JoinRequest {}
+  record Join(String secret, PeerIdentity node, String publicKey) implements JoinRequest {}
 
   /// Requests a new certificate for the sender.
   ///
   /// @param revocations the revocation count in its current certificate; see
-  ///     [io.lumeo.cluster.protocol.status.Enrolled]
-  record Reissue(String publicKey, int revocations) implements JoinRequest {}
+  ///     [io.lumeo.cluster.protocol.status.EnrolledPeer]
+  record RenewCertificate(String publicKey, int revocations) implements JoinRequest {}
 
   /// A newly issued certificate.
   ///
   /// @param certificate PEM-encoded
-  /// @param authorityKey the PEM-encoded CA key; only for masters, which also issue certificates
-  record Issued(String certificate, @Nullable String authorityKey) {}
+  /// @param caKey the PEM-encoded CA key; only for masters, which also issue certificates
+  record CertificateReply(String certificate, @Nullable String caKey) {}
 }

@@ -20,38 +20,38 @@ public interface ReplicatedLog {
 
   /// Succeeds once a majority has confirmed, after this call, that this master is the leader, and
   /// it has applied all previously committed entries. Costs one log entry.
-  CompletableFuture<Done> confirmLeadership();
+  CompletableFuture<Ack> confirmLeadership();
 
   /// Returns the current term if this master considers itself the leader and has applied all
   /// entries of earlier terms; otherwise 0.
-  long leadingTerm();
+  long leaderTerm();
 
-  Status status();
+  RaftStatus status();
 
   /// Returns the voting members known to this master. Empty during a membership change, when two
   /// majorities are required.
-  List<Member> voters();
+  List<RaftMember> voters();
 
   /// Changes the membership.
-  CompletableFuture<Done> reconfigure(List<Member> members);
+  CompletableFuture<Ack> reconfigure(List<RaftMember> members);
 
   /// A member of the Raft group.
   ///
   /// @param address the address for client requests
   /// @param raftAddress the address for Raft traffic
-  record Member(String node, String address, String raftAddress) {}
+  record RaftMember(String node, String address, String raftAddress) {}
 
   /// One master's view of the Raft group.
   ///
   /// @param leader the presumed leader, or null. It is cleared before this master votes in a later
   ///     term
   /// @param silent the members that have not responded to the leader recently; empty on a follower
-  record Status(
+  record RaftStatus(
       String self,
       @Nullable String leader,
       long term,
       long appliedIndex,
-      List<Member> members,
+      List<RaftMember> members,
       List<String> silent) {}
 
   /// The state machine that committed entries are applied to. Called on the master's event loop.

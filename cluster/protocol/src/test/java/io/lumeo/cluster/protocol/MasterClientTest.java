@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class MasterClientTest {
-  private static final Request<Done> REQUEST = new MasterRequest.Release(new Lease("v", 1));
+  private static final ClusterRequest<Ack> REQUEST = new MasterRequest.ReleaseLease(new VolumeLease("v", 1));
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  private final ManualLoop loop = new ManualLoop();
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final List<String> asked = new ArrayList<>();
   private final Map<String, CompletableFuture<?>> replies =
-      new HashMap<>(Map.of("c", CompletableFuture.completedFuture(Done.DONE)));
+      new HashMap<>(Map.of("c", CompletableFuture.completedFuture(Ack.OK)));
   private final MasterClient client = new MasterClient(loop, this::send, List.of("a", "b", "c"));
 
   @Test
@@ -44,7 +44,7 @@ class MasterClientTest {
   }
 
   @Test
-  void givesUpAtTheTimeout() {
+  void failsAfterTimeout() {
     replies.clear();
     assertThat(ClusterException.of(call().exceptionNow()).code()).isEqualTo(Code.UNREACHABLE);
     assertThat(loop.nanos()).isEqualTo(TIMEOUT.toNanos());
@@ -58,7 +58,7 @@ class MasterClientTest {
     assertThat(result).isCompleted();
   }
 
-  private CompletableFuture<Done> call() {
+  private CompletableFuture<Ack> call() {
     var result = client.call(REQUEST, TIMEOUT, TIMEOUT);
     loop.runUntilIdle();
     return result;
@@ -66,7 +66,7 @@ class MasterClientTest {
 
   @SuppressWarnings("unchecked") // every reply is Done
   private <R extends Record> CompletableFuture<R> send(
-      String address, Request<R> request, Duration timeout) {
+      String address, ClusterRequest<R> request, Duration timeout) {
     asked.add(address);
     return (CompletableFuture<R>)
         replies.getOrDefault(address, ClusterException.failure(Code.UNREACHABLE, ""));

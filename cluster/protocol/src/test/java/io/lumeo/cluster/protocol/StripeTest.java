@@ -16,12 +16,12 @@ class StripeTest {
 
   @Test
   void anExcludedFragmentKeepsItsPosition() {
-    assertThat(stripe.without(1).fragments())
+    assertThat(stripe.withoutFragment(1).fragments())
         .map(slot -> slot.current().size())
         .containsExactly(1, 0, 1);
   }
 
-  private static Slot fragment(int index) {
-    return new Slot(index, index, 1, false, List.of(new Replica("a", "a", "a", false)));
+  private static ExtentSlot fragment(int index) {
+    return new ExtentSlot(index, index, 1, false, List.of(new ReplicaLocation("a", "a", "a", false)));
   }
 }

@@ -19,12 +19,12 @@ public record AccessKey(
     Instant createdAt,
     @Nullable Instant expiresAt) {
   /// Whether the key may access all paths with this prefix.
-  public boolean covers(String path) {
+  public boolean allowsPrefix(String path) {
     return prefixes.isEmpty() || prefixes.stream().anyMatch(path::startsWith);
   }
 
   /// Whether the key may access at least part of the bucket.
-  public boolean touches(String bucket) {
+  public boolean canAccessBucket(String bucket) {
     return prefixes.isEmpty() || prefixes.stream().anyMatch(it -> it.startsWith(bucket + "/"));
   }
 }

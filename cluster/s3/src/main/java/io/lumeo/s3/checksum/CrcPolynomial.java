@@ -8,7 +8,7 @@ import java.math.BigInteger;
 /// @param reflected the generator, with x⁰ in bit `bits - 1`
 record CrcPolynomial(long reflected, int bits) {
   /// Arguments and result are big-endian.
-  byte[] join(byte[] first, byte[] second, long secondLengthBytes) {
+  byte[] combine(byte[] first, byte[] second, long secondLengthBytes) {
     long shifted = new BigInteger(1, first).longValue();
     long power = 1L << (bits - 1 - Byte.SIZE); // x⁸, for one byte
     for (long rest = secondLengthBytes; rest != 0; rest >>>= 1) {

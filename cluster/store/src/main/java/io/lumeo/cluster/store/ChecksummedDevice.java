@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.Bytes.PAGE;
-import static io.lumeo.cluster.store.Bytes.U32;
+import static io.lumeo.cluster.store.StoreEncoding.PAGE;
+import static io.lumeo.cluster.store.StoreEncoding.U32;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ProvisioningDevice;
@@ -22,19 +22,19 @@ import java.util.zip.CRC32C;
 /// The pool never issues a read or write that crosses a data block boundary.
 final class ChecksummedDevice extends JournaledDevice implements ProvisioningDevice {
   /// Signals damaged data, which, unlike damaged metadata, can be repaired by overwriting it.
-  static final class WrongChecksum extends IOException {
+  static final class ChecksumMismatchException extends IOException {
     private static final long serialVersionUID = 1;
 
-    WrongChecksum(String message) {
+    ChecksumMismatchException(String message) {
       super(message);
     }
 
-    StorageException.Damaged forCaller() {
+    StorageException.Damaged toStorageException() {
       return new StorageException.Damaged(String.valueOf(getMessage()), this);
     }
   }
 
-  static final int RATIO = PAGE / Integer.BYTES;
+  static final int DATA_BYTES_PER_CHECKSUM_BYTE = PAGE / Integer.BYTES;
 
   /// The allocation unit of the checksum file.
   private static final int ALLOCATION_BYTES = 64 << 10;
@@ -48,17 +48,17 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   private final BitSet allocatedSteps = new BitSet();
   private final ArrayBlockingQueue<MemorySegment> idleBuffers = new ArrayBlockingQueue<>(8);
 
-  ChecksummedDevice(Journal journal, int blockBytes) throws StorageException.Damaged {
-    super(journal, Part.DATA);
+  ChecksummedDevice(StoreJournal journal, int blockBytes) throws StorageException.Damaged {
+    super(journal, StoreFileType.DATA);
     this.blockBytes = blockBytes;
-    this.checksumsOfZeroes = checksums(Bytes.ZEROES.asSlice(0, blockBytes));
+    this.checksumsOfZeroes = checksums(StoreEncoding.ZEROES.asSlice(0, blockBytes));
     Arrays.setAll(stripes, _ -> new StampedLock());
-    journal.file(Part.CHECKSUMS).requireSize(checksumBytes(journal.file(Part.DATA).sizeBytes()));
+    journal.file(StoreFileType.CHECKSUMS).requireSize(checksumBytes(journal.file(StoreFileType.DATA).sizeBytes()));
   }
 
   /// The size of the checksum file for `dataBytes` of data.
   static long checksumBytes(long dataBytes) {
-    return Math.ceilDiv(dataBytes / RATIO, ALLOCATION_BYTES) * ALLOCATION_BYTES;
+    return Math.ceilDiv(dataBytes / DATA_BYTES_PER_CHECKSUM_BYTE, ALLOCATION_BYTES) * ALLOCATION_BYTES;
   }
 
   @Override
@@ -69,7 +69,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
       if (isAligned(offset, target)) {
         readPages(offset, target);
       } else {
-        var pages = pagesAround(offset, target);
+        var pages = allocateCoveringPages(offset, target);
         readPages(offset - offset % PAGE, pages);
         target.copyFrom(pages.asSlice(offset % PAGE, target.byteSize()));
       }
@@ -79,21 +79,21 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   private void readPages(long offset, MemorySegment target) throws IOException {
-    var stored = Bytes.onHeap(target.byteSize() / RATIO);
-    journal.read(Part.DATA, offset, target);
-    journal.read(Part.CHECKSUMS, offset / RATIO, stored);
-    long wrong = stored.mismatch(checksums(target));
-    if (wrong >= 0) {
+    var stored = StoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
+    journal.read(StoreFileType.DATA, offset, target);
+    journal.read(StoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+    long mismatch = stored.mismatch(checksums(target));
+    if (mismatch >= 0) {
       target.fill((byte) 0);
-      throw new WrongChecksum(
+      throw new ChecksumMismatchException(
           "checksum mismatch in the 4 KiB at offset %d of %s; rewrite them from another replica"
               .formatted(
-                  Part.DATA.contentOffset + offset + wrong / Integer.BYTES * PAGE,
-                  journal.file(Part.DATA).name()));
+                  StoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
+                  journal.file(StoreFileType.DATA).name()));
     }
   }
 
-  /// @throws WrongChecksum if it covers a part of a damaged page; nothing is changed
+  /// @throws ChecksumMismatchException if it covers a part of a damaged page; nothing is changed
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     long start = offset - offset % PAGE;
@@ -102,7 +102,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     try {
       var pages = isAligned(offset, source) ? source : merged(offset, source);
       journal.writeData(start, pages);
-      journal.write(Part.CHECKSUMS, start / RATIO, checksums(pages));
+      journal.write(StoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
     } finally {
       stripe.unlockWrite(stamp);
     }
@@ -110,7 +110,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
 
   /// Returns the pages that `source` overlaps, with `source` applied.
   private MemorySegment merged(long offset, MemorySegment source) throws IOException {
-    var pages = pagesAround(offset, source);
+    var pages = allocateCoveringPages(offset, source);
     long head = offset % PAGE;
     long last = pages.byteSize() - PAGE;
     if (head != 0) {
@@ -134,29 +134,29 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
         copy(block, origin);
       }
       write(block * blockBytes + offset, source);
-    } else if (Bytes.isZero(source)) {
+    } else if (StoreEncoding.isZero(source)) {
       zero(block);
     } else {
       journal.fillBlock(block, source);
-      journal.write(Part.CHECKSUMS, checksumOffset(block), checksums(source));
+      journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), checksums(source));
     }
   }
 
   private void zero(long block) throws IOException {
     journal.zeroBlock(block);
-    journal.write(Part.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
+    journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
   }
 
   /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
     var idle = idleBuffers.poll();
-    var content = idle == null ? Bytes.offHeap(blockBytes) : idle;
-    var stored = Bytes.onHeap(blockBytes / RATIO);
+    var content = idle == null ? StoreEncoding.offHeap(blockBytes) : idle;
+    var stored = StoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
     try {
-      journal.read(Part.DATA, origin * blockBytes, content);
-      journal.read(Part.CHECKSUMS, checksumOffset(origin), stored);
+      journal.read(StoreFileType.DATA, origin * blockBytes, content);
+      journal.read(StoreFileType.CHECKSUMS, checksumOffset(origin), stored);
       journal.copyBlock(block, origin, content);
-      journal.write(Part.CHECKSUMS, checksumOffset(block), stored);
+      journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), stored);
     } finally {
       var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
     }
@@ -166,7 +166,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     long last = (checksumOffset(block + 1) - 1) / ALLOCATION_BYTES;
     for (long step = checksumOffset(block) / ALLOCATION_BYTES; step <= last; step++) {
       if (!allocatedSteps.get((int) step)) {
-        journal.file(Part.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
+        journal.file(StoreFileType.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
         allocatedSteps.set((int) step);
       }
     }
@@ -179,27 +179,27 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   private static MemorySegment checksums(MemorySegment pages) {
-    var sums = Bytes.onHeap(pages.byteSize() / RATIO);
+    var result = StoreEncoding.onHeap(pages.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     var buffer = pages.asByteBuffer();
     var crc = new CRC32C();
     for (int at = 0; at < pages.byteSize(); at += PAGE) {
       crc.reset();
       crc.update(buffer.limit(at + PAGE));
-      sums.set(U32, at / RATIO, (int) crc.getValue());
+      result.set(U32, at / DATA_BYTES_PER_CHECKSUM_BYTE, (int) crc.getValue());
     }
-    return sums;
+    return result;
   }
 
   private long checksumOffset(long block) {
-    return block * blockBytes / RATIO;
+    return block * blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE;
   }
 
   private static boolean isAligned(long offset, MemorySegment bytes) {
     return offset % PAGE == 0 && bytes.byteSize() % PAGE == 0;
   }
 
-  private static MemorySegment pagesAround(long offset, MemorySegment bytes) {
-    return Bytes.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
+  private static MemorySegment allocateCoveringPages(long offset, MemorySegment bytes) {
+    return StoreEncoding.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
   }
 
   private StampedLock stripe(long offset) {

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.Bytes.U32;
-import static io.lumeo.cluster.store.Bytes.U64;
+import static io.lumeo.cluster.store.StoreEncoding.U32;
+import static io.lumeo.cluster.store.StoreEncoding.U64;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ThinPool;
@@ -30,9 +30,9 @@ final class ExtentTable {
               .withName("header"),
           MemoryLayout.paddingLayout(16));
 
-  private static final long HEADER_LENGTH = Bytes.offset(ROW, "header_length");
-  private static final long PID = Bytes.offset(ROW, "pid");
-  private static final long HEADER = Bytes.offset(ROW, "header");
+  private static final long HEADER_LENGTH = StoreEncoding.offset(ROW, "header_length");
+  private static final long PID = StoreEncoding.offset(ROW, "pid");
+  private static final long HEADER = StoreEncoding.offset(ROW, "header");
   private static final long ROW_BYTES = ROW.byteSize();
 
   /// The file grows in steps of this size.
@@ -51,7 +51,7 @@ final class ExtentTable {
     }
   }
 
-  private final Journal journal;
+  private final StoreJournal journal;
   private final StoreFile file;
   private final ThinPool pool;
   private final long extentBytes;
@@ -63,15 +63,15 @@ final class ExtentTable {
   ///
   /// @throws StorageException.Damaged if a row is damaged or the rows do not match the pool's
   ///     devices
-  ExtentTable(Journal journal, ThinPool pool, long extentBytes) throws IOException {
+  ExtentTable(StoreJournal journal, ThinPool pool, long extentBytes) throws IOException {
     this.journal = journal;
-    this.file = journal.file(Part.EXTENTS);
+    this.file = journal.file(StoreFileType.EXTENTS);
     this.pool = pool;
     this.extentBytes = extentBytes;
     if (file.sizeBytes() % STEP_BYTES != 0) {
       throw file.damaged("its size is not a multiple of " + STEP_BYTES);
     }
-    var step = Bytes.onHeap(STEP_BYTES);
+    var step = StoreEncoding.onHeap(STEP_BYTES);
     for (long at = 0; at < file.sizeBytes(); at += ROW_BYTES) {
       if (at % STEP_BYTES == 0) {
         file.read(at, step);
@@ -86,10 +86,10 @@ final class ExtentTable {
   }
 
   private void load(int number, MemorySegment row) throws StorageException.Damaged {
-    if (Bytes.isZero(row)) {
+    if (StoreEncoding.isZero(row)) {
       return;
     }
-    if (!Bytes.isSealed(row, number)) {
+    if (!StoreEncoding.hasValidChecksum(row, number)) {
       throw file.damaged("checksum mismatch in row %d".formatted(number));
     }
     var header = row.asSlice(HEADER, row.get(U32, HEADER_LENGTH)).toArray(ValueLayout.JAVA_BYTE);
@@ -104,7 +104,7 @@ final class ExtentTable {
   }
 
   synchronized void create(long pid, long parent, byte[] header) throws IOException {
-    requireFits(header);
+    checkHeaderSize(header);
     if (rows.containsKey(pid)) {
       throw new StorageException.AlreadyExists(
           "extent %d already exists in %s; delete it first".formatted(pid, file.name()));
@@ -131,19 +131,19 @@ final class ExtentTable {
   }
 
   synchronized void setHeader(long pid, byte[] header) throws IOException {
-    requireFits(header);
+    checkHeaderSize(header);
     var row = row(pid);
     row.header = header.clone();
     write(pid, row);
   }
 
   private void write(long pid, Row row) throws IOException {
-    var bytes = Bytes.onHeap(ROW_BYTES);
+    var bytes = StoreEncoding.onHeap(ROW_BYTES);
     bytes.set(U32, HEADER_LENGTH, row.header.length);
     bytes.set(U64, PID, pid);
     bytes.asSlice(HEADER).copyFrom(MemorySegment.ofArray(row.header));
-    Bytes.seal(bytes, row.id.value());
-    journal.write(Part.EXTENTS, offset(row), bytes);
+    StoreEncoding.setChecksum(bytes, row.id.value());
+    journal.write(StoreFileType.EXTENTS, offset(row), bytes);
   }
 
   synchronized void delete(long pid) throws IOException {
@@ -154,21 +154,21 @@ final class ExtentTable {
       device.close();
     }
     pool.delete(row.id);
-    journal.write(Part.EXTENTS, offset(row), Bytes.ZEROES.asSlice(0, ROW_BYTES));
+    journal.write(StoreFileType.EXTENTS, offset(row), StoreEncoding.ZEROES.asSlice(0, ROW_BYTES));
     usedRows.clear(row.id.value());
   }
 
   /// A query on an extent's thin device. Deleting the extent closes the device.
   @FunctionalInterface
-  interface Question<T> {
-    T ask(ThinDevice device) throws IOException;
+  interface DeviceQuery<T> {
+    T apply(ThinDevice device) throws IOException;
   }
 
-  <T> T ask(long pid, Question<T> question) throws IOException {
+  <T> T query(long pid, DeviceQuery<T> query) throws IOException {
     var row = row(pid);
     var device = row.device;
     try {
-      return question.ask(device == null ? open(pid) : device);
+      return query.apply(device == null ? open(pid) : device);
     } catch (StorageException.Failed e) {
       throw row.equals(rows.get(pid)) ? e : notFound(pid);
     }
@@ -201,7 +201,7 @@ final class ExtentTable {
     return row.id.value() * ROW_BYTES;
   }
 
-  private static void requireFits(byte[] header) throws StorageException.InvalidArgument {
+  private static void checkHeaderSize(byte[] header) throws StorageException.InvalidArgument {
     if (header.length > ExtentStore.MAX_HEADER_BYTES) {
       throw new StorageException.InvalidArgument(
           "a header of %d bytes is too long; the maximum is %d"

@@ -7,15 +7,15 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// A block device that gives the pool access to a store file through the [Journal].
+/// A block device that gives the pool access to a store file through the [StoreJournal].
 ///
 /// Its flush does nothing. The pool flushes only to order its writes, which an atomic batch does
 /// not need; the store controls durability by committing the batch.
 class JournaledDevice implements BlockDevice {
-  final Journal journal;
-  private final Part part;
+  final StoreJournal journal;
+  private final StoreFileType part;
 
-  JournaledDevice(Journal journal, Part part) {
+  JournaledDevice(StoreJournal journal, StoreFileType part) {
     this.journal = journal;
     this.part = part;
   }
@@ -39,8 +39,8 @@ class JournaledDevice implements BlockDevice {
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
-    for (long done = 0; done < lengthBytes; done += Bytes.PAGE) {
-      write(offset + done, Bytes.ZEROES.asSlice(0, Math.min(Bytes.PAGE, lengthBytes - done)));
+    for (long done = 0; done < lengthBytes; done += StoreEncoding.PAGE) {
+      write(offset + done, StoreEncoding.ZEROES.asSlice(0, Math.min(StoreEncoding.PAGE, lengthBytes - done)));
     }
   }
 

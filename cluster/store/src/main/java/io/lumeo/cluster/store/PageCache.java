@@ -51,7 +51,7 @@ final class PageCache implements AutoCloseable {
   }
 
   /// Evicts the pages that overlap a range.
-  void drop(long pid, long offset, long lengthBytes) {
+  void invalidate(long pid, long offset, long lengthBytes) {
     long end = Math.ceilDiv(offset + lengthBytes, PAGE_BYTES);
     for (long page = offset / PAGE_BYTES; page < end && !frames.isEmpty(); page++) {
       var frame = frames.remove(new Key(pid, page));

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /// The directory of a store, locked against other openers in this process and in others.
-final class StoreDirectory implements StoreFiles {
+final class StoreDirectory implements StoreFileSet {
   private static final String LOCK = "store.lock";
 
   /// Exists while the store is being created, so that an incomplete store is not reported as
@@ -25,7 +25,7 @@ final class StoreDirectory implements StoreFiles {
   private final Path dir;
   private final FileStore fileSystem;
   private final FileDevice lock;
-  private final Map<Part, StoreFile> files = new EnumMap<>(Part.class);
+  private final Map<StoreFileType, StoreFile> files = new EnumMap<>(StoreFileType.class);
 
   private StoreDirectory(Path dir, FileStore fileSystem, FileDevice lock) {
     this.dir = dir;
@@ -57,10 +57,10 @@ final class StoreDirectory implements StoreFiles {
   }
 
   /// Whether any file of a fully created store exists.
-  static boolean holdsStore(Path dir) {
+  static boolean containsStore(Path dir) {
     return !Files.exists(dir.resolve(UNFINISHED))
         && Files.isDirectory(dir)
-        && !Arrays.stream(Part.values()).allMatch(part -> isMissing(dir.resolve(part.fileName())));
+        && !Arrays.stream(StoreFileType.values()).allMatch(part -> isMissing(dir.resolve(part.fileName())));
   }
 
   /// Whether the file is definitely absent; an I/O error does not count.
@@ -70,26 +70,26 @@ final class StoreDirectory implements StoreFiles {
 
   /// Opens the files, creating them if there are none.
   void openFiles(StoreFormat format) throws IOException {
-    if (!holdsStore(dir)) {
-      make(format);
+    if (!containsStore(dir)) {
+      createFiles(format);
       return;
     }
-    for (var part : Part.values()) {
+    for (var part : StoreFileType.values()) {
       if (!isMissing(path(part))) {
         adopt(part, FileDevice.open(path(part), FileDevice.AccessMode.READ_WRITE));
       }
     }
-    for (var part : Part.values()) {
+    for (var part : StoreFileType.values()) {
       if (!files.containsKey(part)) {
         throw StoreFile.damaged(dir.toString(), part.fileName() + " is missing");
       }
     }
   }
 
-  private void make(StoreFormat format) throws IOException {
+  private void createFiles(StoreFormat format) throws IOException {
     Files.write(dir.resolve(UNFINISHED), new byte[0]);
     sync(dir);
-    for (var part : Part.values()) {
+    for (var part : StoreFileType.values()) {
       Files.deleteIfExists(path(part));
       adopt(part, FileDevice.create(path(part), format.fileBytes(part)));
     }
@@ -99,32 +99,32 @@ final class StoreDirectory implements StoreFiles {
   }
 
   /// Also locks each file, in case the lock file is deleted.
-  private void adopt(Part part, FileDevice device) throws IOException {
+  private void adopt(StoreFileType part, FileDevice device) throws IOException {
     files.put(part, new StoreFile(part, path(part).toString(), device));
     device.lockExclusively();
   }
 
   /// Moves the files into a new directory inside this one, and returns that.
-  Path setAside() throws IOException {
+  Path quarantine() throws IOException {
     closeFiles();
     files.clear();
     int number = 1;
     while (Files.exists(dir.resolve("damaged-" + number))) {
       number++;
     }
-    var aside = Files.createDirectory(dir.resolve("damaged-" + number));
-    for (var part : Part.values()) {
+    var quarantined = Files.createDirectory(dir.resolve("damaged-" + number));
+    for (var part : StoreFileType.values()) {
       if (!isMissing(path(part))) {
-        Files.move(path(part), aside.resolve(part.fileName()));
+        Files.move(path(part), quarantined.resolve(part.fileName()));
       }
     }
-    sync(aside);
+    sync(quarantined);
     sync(dir);
-    return aside;
+    return quarantined;
   }
 
   @Override
-  public StoreFile get(Part part) {
+  public StoreFile get(StoreFileType part) {
     return Objects.requireNonNull(files.get(part));
   }
 
@@ -133,7 +133,7 @@ final class StoreDirectory implements StoreFiles {
     return fileSystem.getUsableSpace();
   }
 
-  private Path path(Part part) {
+  private Path path(StoreFileType part) {
     return dir.resolve(part.fileName());
   }
 

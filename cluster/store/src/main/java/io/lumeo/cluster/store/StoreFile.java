@@ -10,15 +10,15 @@ import java.lang.foreign.MemorySegment;
 /// One file of a store: a label, then content. Offsets are bytes within the content. Thread-safe.
 ///
 /// @param name what messages call it
-record StoreFile(Part part, String name, BlockDevice device) {
-  Label readLabel() throws IOException {
+record StoreFile(StoreFileType part, String name, BlockDevice device) {
+  StoreFileLabel readLabel() throws IOException {
     requireSize(0);
-    var sector = Bytes.onHeap(Bytes.SECTOR);
+    var sector = StoreEncoding.onHeap(StoreEncoding.SECTOR);
     device.read(0, sector);
-    return Label.decode(sector, this);
+    return StoreFileLabel.decode(sector, this);
   }
 
-  void writeLabel(Label label) throws IOException {
+  void writeLabel(StoreFileLabel label) throws IOException {
     device.write(0, label.encode(part));
   }
 
@@ -26,16 +26,16 @@ record StoreFile(Part part, String name, BlockDevice device) {
     return device.sizeBytes() - part.contentOffset;
   }
 
-  void requireSize(long wantedBytes) throws StorageException.Damaged {
-    if (sizeBytes() < wantedBytes) {
-      throw damaged("it is truncated by %d bytes".formatted(wantedBytes - sizeBytes()));
+  void requireSize(long minBytes) throws StorageException.Damaged {
+    if (sizeBytes() < minBytes) {
+      throw damaged("it is truncated by %d bytes".formatted(minBytes - sizeBytes()));
     }
   }
 
   /// Extends the file sparsely and durably, unless it is already large enough.
-  void growTo(long wantedBytes) throws IOException {
-    if (sizeBytes() < wantedBytes) {
-      device.extend(part.contentOffset + wantedBytes);
+  void growTo(long minBytes) throws IOException {
+    if (sizeBytes() < minBytes) {
+      device.extend(part.contentOffset + minBytes);
     }
   }
 
@@ -81,13 +81,13 @@ record StoreFile(Part part, String name, BlockDevice device) {
     return hole[0];
   }
 
-  StorageException.Damaged damaged(String why) {
-    return damaged(name, why);
+  StorageException.Damaged damaged(String reason) {
+    return damaged(name, reason);
   }
 
-  static StorageException.Damaged damaged(String name, String why) {
+  static StorageException.Damaged damaged(String name, String reason) {
     return new StorageException.Damaged(
         "%s is damaged: %s; move the store aside so that it is refilled from other replicas"
-            .formatted(name, why));
+            .formatted(name, reason));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -9,14 +9,14 @@ import java.security.SecureRandom;
 /// The size parameters for formatting a new store.
 ///
 /// @param capacityBytes rounded down to whole blocks
-record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
-  private static final int SMALLEST_BLOCK_BYTES = 64 << 10;
+record StoreFormat(long capacityBytes, ExtentGeometry geometry, long logBytes) {
+  private static final int MIN_BLOCK_BYTES = 64 << 10;
 
   /// Sizes the log at 1/64 of the capacity, between 16 and 128 MiB.
-  static StoreFormat of(long capacityBytes, Geometry geometry)
+  static StoreFormat of(long capacityBytes, ExtentGeometry geometry)
       throws StorageException.InvalidArgument {
     int block = geometry.blockBytes();
-    if (block <= 0 || block % SMALLEST_BLOCK_BYTES != 0 || block > Bytes.ZEROES.byteSize()) {
+    if (block <= 0 || block % MIN_BLOCK_BYTES != 0 || block > StoreEncoding.ZEROES.byteSize()) {
       throw new StorageException.InvalidArgument(
           "invalid block size of %d bytes: expected a multiple of 64 KiB up to 1 MiB"
               .formatted(block));
@@ -32,27 +32,27 @@ record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
   }
 
   /// The size of a new file, with its label.
-  long fileBytes(Part part) {
+  long fileBytes(StoreFileType part) {
     return part.contentOffset
         + switch (part) {
           case LOG -> logBytes;
           case DATA -> capacityBytes;
           case CHECKSUMS -> ChecksummedDevice.checksumBytes(capacityBytes);
-          case METADATA -> Space.METADATA_STEP_BYTES;
+          case METADATA -> StoreSpaceManager.METADATA_STEP_BYTES;
           case EXTENTS -> 0;
         };
   }
 
   /// Durably formats an empty store. The files must have their final sizes and contain only holes.
-  void write(StoreFiles files) throws IOException {
-    files.get(Part.LOG).allocate(0, logBytes);
-    files.get(Part.METADATA).allocate(0, Space.METADATA_STEP_BYTES);
+  void write(StoreFileSet files) throws IOException {
+    files.get(StoreFileType.LOG).allocate(0, logBytes);
+    files.get(StoreFileType.METADATA).allocate(0, StoreSpaceManager.METADATA_STEP_BYTES);
     var label =
-        new Label(new SecureRandom().nextLong(), geometry, (int) (logBytes / Bytes.SECTOR), 0, 0);
-    var journal = new Journal(files, label, Runnable::run, new Health(files.get(Part.LOG).name()));
+        new StoreFileLabel(new SecureRandom().nextLong(), geometry, (int) (logBytes / StoreEncoding.SECTOR), 0, 0);
+    var journal = new StoreJournal(files, label, Runnable::run, new StoreHealth(files.get(StoreFileType.LOG).name()));
     ThinPool.format(
-        new JournaledDevice(journal, Part.METADATA),
-        new JournaledDevice(journal, Part.DATA),
+        new JournaledDevice(journal, StoreFileType.METADATA),
+        new JournaledDevice(journal, StoreFileType.DATA),
         geometry.blockBytes());
     journal.seal();
     journal.commit();

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.Contents.HEADER;
-import static io.lumeo.cluster.store.Contents.filled;
-import static io.lumeo.cluster.store.Contents.holds;
-import static io.lumeo.cluster.store.Disks.BLOCK;
+import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
+import static io.lumeo.cluster.store.TestDataPatterns.filled;
+import static io.lumeo.cluster.store.TestDataPatterns.holds;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,22 +23,22 @@ import org.junit.jupiter.api.Test;
 class StoreCrashTest {
   @SeededTest(seeds = 4, nightly = 100)
   void aPowerCutLeavesAStateSinceTheLastFlush(Random random) throws IOException {
-    live(Disks.formatted(64), random);
+    live(SimulatedStoreFiles.formatted(64), random);
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void soItDoesInAFullPoolWhereFreedBlocksAreTakenAtOnce(Random random) throws IOException {
-    assertThat(live(Disks.formatted(5), random)).isPositive();
+  void aFullPoolThatReusesFreedBlocksSurvivesAPowerCut(Random random) throws IOException {
+    assertThat(live(SimulatedStoreFiles.formatted(5), random)).isPositive();
   }
 
   /// Each life begins with a recovery, in which the power is cut as well. Returns the refusals.
-  private static int live(Disks formatted, Random random) throws IOException {
+  private static int live(SimulatedStoreFiles formatted, Random random) throws IOException {
     var disks = formatted;
-    var model = Model.EMPTY;
+    var model = ExtentStoreModel.EMPTY;
     int refusals = 0;
     for (int life = 0; life < 2; life++) {
       var store = disks.open();
-      var workload = new Workload(store, model, random);
+      var workload = new RandomStoreWorkload(store, model, random);
       cutAtEveryFlush(disks, workload, random);
       for (int step = 0; step < 100; step++) {
         workload.step();
@@ -46,7 +46,7 @@ class StoreCrashTest {
           disks.runBackground();
         }
       }
-      assertThat(Model.of(store)).isEqualTo(workload.now());
+      assertThat(ExtentStoreModel.of(store)).isEqualTo(workload.now());
       refusals += workload.refusals();
       disks = disks.crash(random);
       cutAtEveryFlush(disks, workload, random);
@@ -55,7 +55,7 @@ class StoreCrashTest {
     return refusals;
   }
 
-  private static void cutAtEveryFlush(Disks disks, Workload workload, Random random) {
+  private static void cutAtEveryFlush(SimulatedStoreFiles disks, RandomStoreWorkload workload, Random random) {
     disks.inject((operation, _, _) -> {
       if (operation == Fault.Operation.FLUSH) {
         requirePossible(disks.crash(random), workload);
@@ -63,9 +63,9 @@ class StoreCrashTest {
     });
   }
 
-  private static Model requirePossible(Disks disks, Workload workload) {
+  private static ExtentStoreModel requirePossible(SimulatedStoreFiles disks, RandomStoreWorkload workload) {
     try {
-      var found = Model.of(disks.open());
+      var found = ExtentStoreModel.of(disks.open());
       assertThat(workload.mayBeLeft(found)).as("a state since the last flush").isTrue();
       return found;
     } catch (IOException e) {
@@ -75,9 +75,9 @@ class StoreCrashTest {
 
   @SeededTest(seeds = 8, nightly = 200)
   void afterAFailedWriteOrFlushNothingMoreIsAcknowledged(Random random) throws IOException {
-    var disks = Disks.formatted(64);
+    var disks = SimulatedStoreFiles.formatted(64);
     var store = disks.open(Runnable::run);
-    var workload = new Workload(store, Model.EMPTY, random);
+    var workload = new RandomStoreWorkload(store, ExtentStoreModel.EMPTY, random);
     var kind = random.nextBoolean() ? Fault.Operation.WRITE : Fault.Operation.FLUSH;
     disks.inject(Fault.atNth(kind, random.nextInt(1, 40)));
 
@@ -89,12 +89,12 @@ class StoreCrashTest {
     // The process is started again, and what it has served then must outlast a power cut.
     cutAtEveryFlush(disks, workload, random);
     var served = requirePossible(disks, workload);
-    assertThat(Model.of(disks.crash(random).open())).isEqualTo(served);
+    assertThat(ExtentStoreModel.of(disks.crash(random).open())).isEqualTo(served);
   }
 
   @SeededTest(seeds = 4)
   void aCopyKeepsItsContentWhenItsOriginIsOverwrittenLater(Random random) throws IOException {
-    var disks = Disks.formatted(8);
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = disks.open();
     store.create(1, 0, HEADER);
     store.write(1, 0, filled(BLOCK, 1));
@@ -114,7 +114,7 @@ class StoreCrashTest {
 
   @SeededTest(seeds = 8)
   void aCopyHasWhatItsOriginGotInTheSameBatch(Random random) throws IOException {
-    var disks = Disks.formatted(8, 16);
+    var disks = SimulatedStoreFiles.formatted(8, 16);
     var store = disks.open();
     store.create(1, 0, HEADER);
     store.write(1, 0, filled(BLOCK, 1));
@@ -129,7 +129,7 @@ class StoreCrashTest {
 
   @Test
   void aFreedBlockIsNotPunchedWhileAReplayWouldCopyFromIt() throws IOException {
-    var disks = Disks.formatted(8, 4);
+    var disks = SimulatedStoreFiles.formatted(8, 4);
     var store = disks.open();
     store.create(1, 0, HEADER);
     store.write(1, 0, filled(BLOCK, 1));
@@ -144,13 +144,13 @@ class StoreCrashTest {
 
     disks.runBackground();
 
-    assertThat(disks.get(Part.LOG).readLabel().position()).isGreaterThan(4096);
+    assertThat(disks.get(StoreFileType.LOG).readLabel().position()).isGreaterThan(4096);
     assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
   }
 
   @Test
   void twoTornEntriesDoNotMakeAWholeOne() throws IOException {
-    var disks = Disks.formatted(8);
+    var disks = SimulatedStoreFiles.formatted(8);
     try (var store = disks.open()) {
       store.create(1, 0, HEADER);
       store.write(1, 0, filled(BLOCK, 1));
@@ -163,21 +163,21 @@ class StoreCrashTest {
   }
 
   /// The disks after a write whose entry has two pages, of which only one has reached the log.
-  private static Disks afterTornWrite(Disks disks, long keptPage) throws IOException {
+  private static SimulatedStoreFiles afterTornWrite(SimulatedStoreFiles disks, long keptPage) throws IOException {
     var store = disks.open();
     var torn = disks.copy();
     store.write(1, 0, filled(4096, 2));
     store.flush();
-    long offset = disks.get(Part.LOG).readLabel().position() * Bytes.SECTOR + keptPage * Bytes.PAGE;
-    var page = Bytes.onHeap(Bytes.PAGE);
-    disks.get(Part.LOG).read(offset, page);
-    torn.get(Part.LOG).write(offset, page);
+    long offset = disks.get(StoreFileType.LOG).readLabel().position() * StoreEncoding.SECTOR + keptPage * StoreEncoding.PAGE;
+    var page = StoreEncoding.onHeap(StoreEncoding.PAGE);
+    disks.get(StoreFileType.LOG).read(offset, page);
+    torn.get(StoreFileType.LOG).write(offset, page);
     return torn;
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void whatManyThreadsHaveFlushedSurvives(Random random) throws Exception {
-    var disks = Disks.formatted(128, 4);
+  void concurrentlyFlushedWritesSurvive(Random random) throws Exception {
+    var disks = SimulatedStoreFiles.formatted(128, 4);
     try (var threads = Executors.newCachedThreadPool()) {
       var store = disks.open(threads);
       for (long pid = 1; pid <= 6; pid++) {

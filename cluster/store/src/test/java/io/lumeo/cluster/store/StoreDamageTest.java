@@ -1,15 +1,15 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.Contents.HEADER;
-import static io.lumeo.cluster.store.Contents.filled;
-import static io.lumeo.cluster.store.Contents.holds;
-import static io.lumeo.cluster.store.Disks.BLOCK;
-import static io.lumeo.cluster.store.Disks.GEOMETRY;
+import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
+import static io.lumeo.cluster.store.TestDataPatterns.filled;
+import static io.lumeo.cluster.store.TestDataPatterns.holds;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -30,19 +30,19 @@ class StoreDamageTest {
 
   @SeededTest(seeds = 1, nightly = 20)
   void aFlippedBitInAnyFileIsNoticedOrHarmless(Random random) throws IOException {
-    var disks = Disks.formatted(32);
+    var disks = SimulatedStoreFiles.formatted(32);
     var store = disks.open();
-    var workload = new Workload(store, Model.EMPTY, random);
+    var workload = new RandomStoreWorkload(store, ExtentStoreModel.EMPTY, random);
     workload.steps(60);
     store.close();
     store = disks.open();
-    workload = new Workload(store, workload.now(), random);
+    workload = new RandomStoreWorkload(store, workload.now(), random);
     workload.steps(15);
     workload.flush();
     var killed = disks.copy();
     store.close();
 
-    for (var part : Part.values()) {
+    for (var part : StoreFileType.values()) {
       flipBits(killed, part, workload.now(), random);
       assertThat(flipBits(disks, part, workload.now(), random))
           .as("noticed in " + part)
@@ -51,16 +51,16 @@ class StoreDamageTest {
   }
 
   /// One at a time, in the label and in other sectors that hold something. Counts those noticed.
-  private static int flipBits(Disks disks, Part part, Model expected, Random random)
+  private static int flipBits(SimulatedStoreFiles disks, StoreFileType part, ExtentStoreModel expected, Random random)
       throws IOException {
     var sectors = disks.usedSectors(part);
     Collections.shuffle(sectors.subList(1, sectors.size()), random);
     int noticed = 0;
     for (long sector : sectors.subList(0, Math.min(sectors.size(), Repetitions.of(25, 400)))) {
       var damaged = disks.copy();
-      damaged.flip(part, sector + random.nextInt(Bytes.SECTOR), random.nextInt(8));
+      damaged.flip(part, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
       try {
-        assertThat(Model.of(damaged.open())).isEqualTo(expected);
+        assertThat(ExtentStoreModel.of(damaged.open())).isEqualTo(expected);
       } catch (StorageException.Damaged _) {
         noticed++;
       }
@@ -70,16 +70,16 @@ class StoreDamageTest {
 
   @SeededTest(seeds = 1)
   void aFlippedBitInAnySectorOfTheLogIsNeverTakenForACrash(Random random) throws IOException {
-    var disks = Disks.formatted(8);
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     var withoutWitness = disks.copy();
     overwriteAndFlush(store, 3);
     int flipped = 0;
 
-    for (long sector : disks.usedSectors(Part.LOG)) {
-      if (sector == 0 || sector >= logOffset(disks, Part.LOG)) {
-        var damaged = disks.with(Part.EXTENTS, withoutWitness);
-        damaged.flip(Part.LOG, sector + random.nextInt(Bytes.SECTOR), random.nextInt(8));
+    for (long sector : disks.usedSectors(StoreFileType.LOG)) {
+      if (sector == 0 || sector >= logOffset(disks, StoreFileType.LOG)) {
+        var damaged = disks.with(StoreFileType.EXTENTS, withoutWitness);
+        damaged.flip(StoreFileType.LOG, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
         assertThatThrownBy(damaged::open).isInstanceOf(StorageException.Damaged.class);
         flipped++;
       }
@@ -88,11 +88,11 @@ class StoreDamageTest {
   }
 
   @Test
-  void anEntryThatIsWipedOutIsMissedByThoseAfterIt() throws IOException {
-    var disks = Disks.formatted(8);
+  void aWipedEntryIsDetectedByLaterEntries() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     overwriteAndFlush(store, 2);
-    disks.disk(Part.LOG).discard(logOffset(disks, Part.LOG), 8192);
+    disks.disk(StoreFileType.LOG).discard(logOffset(disks, StoreFileType.LOG), 8192);
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -100,11 +100,11 @@ class StoreDamageTest {
   }
 
   @Test
-  void theLastEntryIsMissedByItsWitness() throws IOException {
-    var disks = Disks.formatted(8);
+  void aLostLastEntryIsDetectedByTheLabel() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     overwriteAndFlush(store, 2);
-    disks.disk(Part.LOG).discard(logOffset(disks, Part.EXTENTS) - 8192, 8192);
+    disks.disk(StoreFileType.LOG).discard(logOffset(disks, StoreFileType.EXTENTS) - 8192, 8192);
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -113,8 +113,8 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void anOldCopyOfAFileIsRefused(Part part) throws IOException {
-    var disks = Disks.formatted(8);
+  void anOldCopyOfAFileIsRefused(StoreFileType part) throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     var old = disks.copy();
     store.write(1, BLOCK, filled(4096, 2));
@@ -125,19 +125,19 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aFileOfAnotherStoreIsRefused(Part part) throws IOException {
-    assertThatThrownBy(Disks.formatted(8).with(part, Disks.formatted(8))::open)
+  void aFileOfAnotherStoreIsRefused(StoreFileType part) throws IOException {
+    assertThatThrownBy(SimulatedStoreFiles.formatted(8).with(part, SimulatedStoreFiles.formatted(8))::open)
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining("another store");
   }
 
   @Test
   void damagedMappingsStopTheStoreAndAreFoundWhenItIsOpenedAgain() throws IOException {
-    var disks = Disks.formatted(8);
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    for (long sector : disks.usedSectors(Part.METADATA)) {
-      if (sector > Part.METADATA.contentOffset && sector % Bytes.PAGE == 0) {
-        disks.flip(Part.METADATA, sector, 0);
+    for (long sector : disks.usedSectors(StoreFileType.METADATA)) {
+      if (sector > StoreFileType.METADATA.contentOffset && sector % StoreEncoding.PAGE == 0) {
+        disks.flip(StoreFileType.METADATA, sector, 0);
       }
     }
 
@@ -148,29 +148,29 @@ class StoreDamageTest {
   }
 
   @Test
-  void aRowThatIsWipedOutIsMissed() throws IOException {
-    var disks = Disks.formatted(8);
+  void aWipedRowIsDetected() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     withFlushedBlock(disks);
-    disks.get(Part.EXTENTS).punch(0, 4096);
+    disks.get(StoreFileType.EXTENTS).punch(0, 4096);
 
     assertThatThrownBy(disks::open).isInstanceOf(StorageException.Damaged.class);
   }
 
   @Test
-  void dataIsMissedEvenIfItsChecksumsAreWipedOutWithIt() throws IOException {
-    var disks = Disks.formatted(8);
+  void wipedDataIsDetectedEvenWithWipedChecksums() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    disks.get(Part.DATA).punch(0, 8 * BLOCK);
-    disks.get(Part.CHECKSUMS).punch(0, 4096);
+    disks.get(StoreFileType.DATA).punch(0, 8 * BLOCK);
+    disks.get(StoreFileType.CHECKSUMS).punch(0, 4096);
 
     assertDamaged(store, 1, 0);
   }
 
   @Test
-  void damageIsCopiedWithItsBlockAndMendedByWritingWholePages() throws IOException {
-    var disks = Disks.formatted(8);
+  void damageIsCopiedWithItsBlockAndRepairedByFullPageWrites() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    disks.flip(Part.DATA, Part.DATA.contentOffset + 5000, 0);
+    disks.flip(StoreFileType.DATA, StoreFileType.DATA.contentOffset + 5000, 0);
     store.create(2, 1, HEADER);
 
     store.write(2, 0, filled(100, 2));
@@ -188,61 +188,61 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(Part part) throws IOException {
-    makeStoreInDirectory();
+  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(StoreFileType part) throws IOException {
+    createStoreInDirectory();
     Files.delete(dir.resolve(part.fileName()));
 
-    assertThat(LoggedStore.exists(dir)).isTrue();
-    assertThatThrownBy(() -> LoggedStore.open(dir, 8 * BLOCK, GEOMETRY))
+    assertThat(JournaledExtentStore.exists(dir)).isTrue();
+    assertThatThrownBy(() -> JournaledExtentStore.open(dir, 8 * BLOCK, GEOMETRY))
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining(part.fileName() + " is missing");
-    try (var store = LoggedStore.openOrSetAside(dir, 8 * BLOCK, GEOMETRY);
+    try (var store = JournaledExtentStore.openOrQuarantine(dir, 8 * BLOCK, GEOMETRY);
         var kept = Files.list(dir.resolve("damaged-1"))) {
       assertThat(store.headers()).isEmpty();
-      assertThat(kept).hasSize(Part.values().length - 1);
+      assertThat(kept).hasSize(StoreFileType.values().length - 1);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void aFileThatIsCutShortIsRefused(Part part) throws IOException {
-    makeStoreInDirectory();
+  void aFileThatIsCutShortIsRefused(StoreFileType part) throws IOException {
+    createStoreInDirectory();
     var path = dir.resolve(part.fileName());
 
     for (long size : new long[] {Files.size(path) - 4096, part.contentOffset, 0}) {
       try (var file = FileChannel.open(path, StandardOpenOption.WRITE)) {
         file.truncate(size);
       }
-      assertThatThrownBy(() -> LoggedStore.open(dir, 8 * BLOCK, GEOMETRY))
+      assertThatThrownBy(() -> JournaledExtentStore.open(dir, 8 * BLOCK, GEOMETRY))
           .isInstanceOf(StorageException.Damaged.class);
     }
   }
 
   @Test
-  void whatIsNotDamagedIsNotSetAside() throws IOException {
-    makeStoreInDirectory();
+  void anIntactStoreIsNotQuarantined() throws IOException {
+    createStoreInDirectory();
     Files.delete(dir.resolve("store.lock"));
 
-    assertThatThrownBy(() -> LoggedStore.openOrSetAside(dir.resolve("away"), BLOCK, GEOMETRY))
+    assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir.resolve("away"), BLOCK, GEOMETRY))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> LoggedStore.openOrSetAside(dir, BLOCK, new Geometry(BLOCK, 8)))
+    assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir, BLOCK, new ExtentGeometry(BLOCK, 8)))
         .isInstanceOf(StorageException.InvalidArgument.class);
-    try (var store = LoggedStore.openOrSetAside(dir, BLOCK, GEOMETRY)) {
-      assertThatThrownBy(() -> LoggedStore.openOrSetAside(dir, BLOCK, GEOMETRY))
+    try (var store = JournaledExtentStore.openOrQuarantine(dir, BLOCK, GEOMETRY)) {
+      assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir, BLOCK, GEOMETRY))
           .isInstanceOf(StorageException.Busy.class);
       assertThat(holds(store, 1, 0, BLOCK, 1)).isTrue();
     }
   }
 
-  private void makeStoreInDirectory() throws IOException {
-    try (var store = LoggedStore.open(dir, 8 * BLOCK, GEOMETRY)) {
+  private void createStoreInDirectory() throws IOException {
+    try (var store = JournaledExtentStore.open(dir, 8 * BLOCK, GEOMETRY)) {
       store.create(1, 0, HEADER);
       store.write(1, 0, filled(BLOCK, 1));
     }
   }
 
   /// A store with an empty log, whose extent 1 has a block of ones in data block 0.
-  private static LoggedStore withFlushedBlock(Disks disks) throws IOException {
+  private static JournaledExtentStore withFlushedBlock(SimulatedStoreFiles disks) throws IOException {
     try (var store = disks.open()) {
       store.create(1, 0, HEADER);
       store.write(1, 0, filled(BLOCK, 1));
@@ -259,8 +259,8 @@ class StoreDamageTest {
   }
 
   /// The log file offset of the position in the label of `part`.
-  private static long logOffset(Disks disks, Part part) throws IOException {
-    return Part.LOG.contentOffset + disks.get(part).readLabel().position() * Bytes.SECTOR;
+  private static long logOffset(SimulatedStoreFiles disks, StoreFileType part) throws IOException {
+    return StoreFileType.LOG.contentOffset + disks.get(part).readLabel().position() * StoreEncoding.SECTOR;
   }
 
   private static void assertDamaged(ExtentStore store, long pid, long offset) {

@@ -1,23 +1,23 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.backup.BackupKind;
-import io.lumeo.cluster.backup.BackupPlace;
+import io.lumeo.cluster.backup.BackupLocation;
 import io.lumeo.cluster.backup.BackupSummary;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.FileRecovery;
-import io.lumeo.cluster.network.ApiCall;
+import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Machines;
+import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
@@ -84,7 +84,7 @@ public final class ClusterAdministration {
   /// @throws StorageSystemException.Unreachable if there is no leader
   public List<ExtentView> unreadable(String volume) throws StorageSystemException {
     return masters
-        .call("list the unreadable extents", new AdminRequest.ListUnreadable(volume))
+        .call("list the unreadable extents", new AdminRequest.ListUnreadableExtents(volume))
         .extents()
         .stream()
         .map(ExtentView::of)
@@ -103,7 +103,7 @@ public final class ClusterAdministration {
     for (var pids :
         extents.stream()
             .map(ExtentView::pid)
-            .gather(Gatherers.windowFixed(AdminRequest.Salvage.MOST_PIDS))
+            .gather(Gatherers.windowFixed(AdminRequest.Salvage.MAX_PIDS))
             .toList()) {
       masters.call("salvage the volume", new AdminRequest.Salvage(volume, pids, discard));
     }
@@ -113,7 +113,7 @@ public final class ClusterAdministration {
   /// Creates a single-use join token for this role.
   ///
   /// @throws StorageSystemException.InvalidArgument if `validFor` is not positive
-  public String newToken(Peer.Role role, Duration validFor) throws StorageSystemException {
+  public String newToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException {
     if (!validFor.isPositive()) {
       throw new StorageSystemException.InvalidArgument(
           "the token lifetime must be positive, such as 1h");
@@ -143,14 +143,14 @@ public final class ClusterAdministration {
   public NodeView remove(String node) throws StorageSystemException {
     var what = "remove the node " + node;
     var known = node(node);
-    if (known.role() == Peer.Role.MASTER) {
+    if (known.role() == PeerIdentity.Role.MASTER) {
       masters.call(what, new AdminRequest.RemoveMaster(node));
     } else {
       masters.call(what, new AdminRequest.RemoveNode(node));
     }
     masters.call(
         "revoke the certificate of the removed node " + node,
-        new AdminRequest.Revoke(new Peer(known.role(), node)));
+        new AdminRequest.Revoke(new PeerIdentity(known.role(), node)));
     return known;
   }
 
@@ -159,16 +159,16 @@ public final class ClusterAdministration {
   ///
   /// @throws StorageSystemException.NotFound if the node or administrator does not exist
   /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a member
-  public void revoke(Peer peer) throws StorageSystemException {
+  public void revoke(PeerIdentity peer) throws StorageSystemException {
     var what = "revoke the certificate of " + peer.id();
-    var known = new LinkedHashSet<>(List.of(Peer.FIRST_ADMIN));
-    status().nodes().forEach(node -> known.add(new Peer(node.role(), node.name())));
+    var known = new LinkedHashSet<>(List.of(PeerIdentity.FIRST_ADMIN));
+    status().nodes().forEach(node -> known.add(new PeerIdentity(node.role(), node.name())));
     masters
-        .call(what, new AdminRequest.ListEnrolled(-1))
+        .call(what, new AdminRequest.ListEnrolledPeers(-1))
         .enrolled()
         .forEach(each -> known.add(each.peer()));
     if (!known.contains(peer)) {
-      var names = known.stream().filter(it -> it.role() == peer.role()).map(Peer::id).toList();
+      var names = known.stream().filter(it -> it.role() == peer.role()).map(PeerIdentity::id).toList();
       throw new StorageSystemException.NotFound(
           "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
@@ -184,7 +184,7 @@ public final class ClusterAdministration {
   public NodeView addMaster(String node, String address, String raftAddress) throws StorageSystemException {
     masters.call(
         "add the master " + node,
-        new AdminRequest.AddMaster(new ReplicatedLog.Member(node, address, raftAddress)));
+        new AdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
     return node(node);
   }
 
@@ -212,7 +212,7 @@ public final class ClusterAdministration {
   ///
   /// @throws StorageSystemException.Unreachable if there is no leader
   public ClusterView scan() throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
     return status();
   }
 
@@ -239,7 +239,7 @@ public final class ClusterAdministration {
         masters.with(
             "add disks to " + node,
             client ->
-                new ApiCall(client.credentials(), Peer.Role.DATANODE, address, DISK_PATIENCE)
+                new NodeRestClient(client.credentials(), PeerIdentity.Role.DATANODE, address, DISK_PATIENCE)
                     .post("/api/v1/disks"));
     return new AddedDisksView(
         node, names(answer.get("added")), names(answer.get("grown")), names(answer.get("changed")));
@@ -254,8 +254,8 @@ public final class ClusterAdministration {
   /// enough.
   ///
   /// @throws StorageSystemException.Unreachable if no master responds
-  public Optional<String> shortage(Redundancy.Coding code) throws StorageSystemException {
-    return Machines.of(masters.status().datanodes()).shortage(code);
+  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code) throws StorageSystemException {
+    return ClusterTopology.of(masters.status().datanodes()).placementWarning(code);
   }
 
   /// A task that uses the cluster's files.
@@ -265,7 +265,7 @@ public final class ClusterAdministration {
     ///
     /// @throws IOException if an I/O operation fails
     /// @throws StorageSystemException if the task is rejected or fails
-    T with(ClusterFiles files) throws IOException, StorageSystemException;
+    T with(ClusterFileStore files) throws IOException, StorageSystemException;
   }
 
   /// Runs a file task that connects directly to the datanodes.
@@ -274,7 +274,7 @@ public final class ClusterAdministration {
   /// @throws StorageSystemException if a cluster request fails
   /// @throws IOException only for failures outside the cluster
   public <T> T withFiles(String what, FileWork<T> work) throws StorageSystemException, IOException {
-    try (var files = masters.with(what, ClusterFiles::open)) {
+    try (var files = masters.with(what, ClusterFileStore::open)) {
       return work.with(files);
     } catch (ClusterException e) {
       throw ClusterFailures.of(what, e);
@@ -295,12 +295,12 @@ public final class ClusterAdministration {
     return ClusterFailures.of(what, cause);
   }
 
-  /// Creates a backup; see [BackupPlace#take].
+  /// Creates a backup; see [BackupLocation#create].
   ///
   /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
-  public BackupSummary backUp(BackupPlace place, BackupKind kind, ProgressMonitor progress)
+  public BackupSummary backUp(BackupLocation place, BackupKind kind, ProgressMonitor progress)
       throws StorageSystemException {
-    return masters.with("take a backup", client -> place.take(kind, client, progress));
+    return masters.with("take a backup", client -> place.create(kind, client, progress));
   }
 
   /// Queries or advances a restore; see [AdminRequest.Restore].
@@ -323,7 +323,7 @@ public final class ClusterAdministration {
   /// Recovers files; see [FileRecovery#run].
   ///
   /// @throws StorageSystemException if the recovery fails
-  public FileRecovery.Result recoverFiles(FileRecovery.Order order, ProgressMonitor progress)
+  public FileRecovery.Result recoverFiles(FileRecovery.Options order, ProgressMonitor progress)
       throws StorageSystemException {
     return masters.with("recover the files", client -> FileRecovery.run(client, order, progress));
   }
@@ -342,7 +342,7 @@ public final class ClusterAdministration {
 
   private NodeView requireDatanode(String node) throws StorageSystemException {
     var known = node(node);
-    if (known.role() != Peer.Role.DATANODE) {
+    if (known.role() != PeerIdentity.Role.DATANODE) {
       throw new StorageSystemException.InvalidArgument(
           "%s is not a datanode".formatted(node));
     }

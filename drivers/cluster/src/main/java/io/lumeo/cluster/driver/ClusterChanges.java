@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.status.Explanation;
+import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
@@ -27,7 +27,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     var draft = draft(change, id, sequence);
     var batch = draft.batch();
     if (batch.isPresent()) {
-      describe(masters.call(draft.what(), new AdminRequest.Preview(batch.get())), draft);
+      describe(masters.call(draft.what(), new AdminRequest.PreviewChange(batch.get())), draft);
     }
     return draft.plan(system, change, masters.uuid());
   }
@@ -37,7 +37,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
         .plan(change);
   }
 
-  private static void describe(Explanation.Effect effect, ClusterPlanBuilder draft)
+  private static void describe(VolumeSpaceBreakdown.SpaceEffect effect, ClusterPlanBuilder draft)
       throws StorageSystemException {
     if (effect.refusal() != null) {
       throw new StorageSystemException.Refused(

@@ -71,7 +71,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     if (status.isHealthy()) {
       return lacksUsableSpace() ? new HealthStatus(HealthStatus.State.WARNING, NO_USABLE_SPACE) : HealthStatus.ok();
     }
-    var unheard = status.unheardDatanodes();
+    var unheard = status.suspectedDatanodes();
     if (!unheard.isEmpty()) {
       return new HealthStatus(
           HealthStatus.State.DEGRADED, "%s is not responding and may be down".formatted(unheard.getFirst()));
@@ -168,7 +168,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
               "the nodes run these versions: %s".formatted(String.join(", ", versions)),
               Remedy.manual("Finish the upgrade.")));
     }
-    all.addAll(Slowness.of(status.vitals()));
+    all.addAll(Slowness.of(status.datanodeStats()));
     return all;
   }
 
@@ -195,7 +195,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
   }
 
-  private void extents(ClusterStatus.Healing healing) {
+  private void extents(ClusterStatus.RepairStatus healing) {
     if (healing.unavailable() > 0) {
       add(
           ProblemCode.DATA_UNAVAILABLE,
@@ -247,7 +247,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
         .forEach(gateway -> down(gateway.node()));
   }
 
-  private boolean isExpectedAway(ClusterStatus.Datanode datanode) {
+  private boolean isExpectedAway(ClusterStatus.DatanodeInfo datanode) {
     return switch (datanode.mode()) {
       case IN_SERVICE -> false;
       case MAINTENANCE -> !status.healing().overdueDatanodes().contains(datanode.status().node());

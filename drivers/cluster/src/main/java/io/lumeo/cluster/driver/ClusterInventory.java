@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.AdminRequest.Volumes;
+import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -59,7 +59,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
   }
 
   /// Volumes are in the order of their creation.
-  Inventory of(String system, Volumes volumes, Instant now) {
+  Inventory of(String system, VolumePage volumes, Instant now) {
     var exports = new ExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
     var ordered =
         volumes.volumes().stream()
@@ -178,16 +178,16 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
       return null;
     }
     return status.gateways().stream()
-        .filter(ClusterStatus.Gateway::up)
+        .filter(ClusterStatus.GatewayInfo::up)
         .min(
-            Comparator.comparing((ClusterStatus.Gateway it) -> !it.node().equals(volume.gateway()))
+            Comparator.comparing((ClusterStatus.GatewayInfo it) -> !it.node().equals(volume.gateway()))
                 .thenComparing(it -> floatingTo(it).isEmpty()))
         .map(gateway -> floatingTo(gateway).orElse(gateway.uri()))
         .map(uri -> uri.replace("{name}", exports.uriPath(volume.ref())))
         .orElse(null);
   }
 
-  private Optional<String> floatingTo(ClusterStatus.Gateway gateway) {
+  private Optional<String> floatingTo(ClusterStatus.GatewayInfo gateway) {
     return Optional.ofNullable(floating)
         .filter(socket -> socket.gateway().equals(gateway.node()))
         .map(FloatingSocket::uri);

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   private final Catalog catalog;
   private final long sequence;
-  private final List<VolumeChange> batch = new ArrayList<>();
+  private final List<ClusterVolumeChange> batch = new ArrayList<>();
   private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
   private final Map<String, VolumeInfo> known = new HashMap<>();
 
@@ -73,7 +73,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     touching(volume)
         .step(
             update.title(),
-            new VolumeChange.Update(
+            new ClusterVolumeChange.Update(
                 volume.uuid(),
                 update.renames() ? update.storedName() : null,
                 List.copyOf(update.addedTags()),
@@ -88,7 +88,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     var name = volume.ref().name();
     return guarding(volume)
         .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
-        .step("permanently remove '%s'".formatted(name), new VolumeChange.Delete(uuid))
+        .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(uuid))
         .expect("'%s' is removed", name)
         .note("this cannot be undone");
   }
@@ -106,7 +106,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   /// Also requires unchanged tags, so that the masters reject the batch after a concurrent hold or
   /// restore from any client.
   ClusterPlanBuilder guarding(VolumeInfo volume) {
-    batch.addFirst(new VolumeChange.RequireTags(volume.uuid(), volume.tags()));
+    batch.addFirst(new ClusterVolumeChange.RequireTags(volume.uuid(), volume.tags()));
     return touching(volume);
   }
 
@@ -115,7 +115,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     return addStep(title, new Plan.Step(title, List.of(), List.of()));
   }
 
-  ClusterPlanBuilder step(String title, VolumeChange change) {
+  ClusterPlanBuilder step(String title, ClusterVolumeChange change) {
     batch.add(change);
     return step(title);
   }
@@ -130,10 +130,10 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   /// Returns the change to submit to the masters, if any.
-  Optional<VolumeChange> batch() {
+  Optional<ClusterVolumeChange> batch() {
     return batch.size() <= 1
         ? batch.stream().findFirst()
-        : Optional.of(new VolumeChange.Batch(List.copyOf(batch)));
+        : Optional.of(new ClusterVolumeChange.Batch(List.copyOf(batch)));
   }
 
   SortedMap<String, Long> sizesBefore() {

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Unsupported;
@@ -79,7 +79,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
       throw seesNoFileSystems();
     }
     draft.touching(volume);
-    var grow = new VolumeChange.Grow(volume.uuid(), change.sizeBytes());
+    var grow = new ClusterVolumeChange.Grow(volume.uuid(), change.sizeBytes());
     var title = draft.describeExtension(change, volume.sizeBytes());
     return title.isEmpty()
         ? draft
@@ -102,7 +102,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     }
     draft.step(
         draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
-        new VolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
+        new ClusterVolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
 
     if (!change.keepSnapshot()) {
       new TrashPlanner<>(draft).delete(new Change.Delete(snapshot.uuid()));
@@ -123,8 +123,8 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     return draft
         .step(
             "roll '%s' back to '%s'".formatted(volume.name(), name),
-            new VolumeChange.Rollback(volume.uuid(), present))
-        .step("permanently remove '%s'".formatted(name), new VolumeChange.Delete(present))
+            new ClusterVolumeChange.Rollback(volume.uuid(), present))
+        .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(present))
         .note("existing clients are fenced; new clients can connect");
   }
 

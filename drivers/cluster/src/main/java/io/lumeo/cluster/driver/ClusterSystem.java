@@ -180,7 +180,7 @@ final class ClusterSystem implements StorageSystem {
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
     return masters.volumes(false).volumes().stream()
         .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
         .collect(Collectors.toMap(VolumeInfo::uuid, VolumeInfo::uniqueBytes));
@@ -188,8 +188,8 @@ final class ClusterSystem implements StorageSystem {
 
   @Override
   public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
-    var explanation = masters.call("explain a volume", new AdminRequest.Explain(volume));
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    var explanation = masters.call("explain a volume", new AdminRequest.ExplainSpace(volume));
     return Explanations.of(explanation, masters.status().geometry());
   }
 

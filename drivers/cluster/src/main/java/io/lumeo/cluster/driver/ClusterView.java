@@ -29,7 +29,7 @@ public record ClusterView(
     boolean rebalancing,
     long repairBytesPerSecond,
     UsableSpace usable,
-    ClusterStatus.Space space,
+    ClusterStatus.SpaceUsage space,
     Healing healing,
     List<NodeView> nodes) {
   /// The repair status.
@@ -44,8 +44,8 @@ public record ClusterView(
       int unavailable,
       int damaged,
       long mendedReplicas,
-      List<ClusterStatus.Copy> copies,
-      List<ClusterStatus.Wait> waiting) {}
+      List<ClusterStatus.CopyProgress> copies,
+      List<ClusterStatus.WaitReason> waiting) {}
 
   static ClusterView of(ClusterStatus status) {
     var health = ClusterHealthCheck.of(status).health();
@@ -56,7 +56,7 @@ public record ClusterView(
         health.state(),
         health.message(),
         status.actionRequired().stream().map(ProblemView::of).toList(),
-        status.notes().stream().map(ProblemView::of).toList(),
+        status.informationalProblems().stream().map(ProblemView::of).toList(),
         status.stale() ? null : status.masters().leader(),
         status.masters().term(),
         healing.rebalancing(),
@@ -68,7 +68,7 @@ public record ClusterView(
             healing.degraded(),
             healing.unavailable(),
             healing.damaged(),
-            healing.mendedReplicas(),
+            healing.repairedReplicas(),
             healing.copies(),
             healing.waiting()),
         NodeView.all(status));

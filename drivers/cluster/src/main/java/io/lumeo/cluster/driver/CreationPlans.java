@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
@@ -32,19 +32,19 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   }
 
   private ClusterPlanBuilder create(
-      String name, long sizeBytes, VolumeChange.Options options, SortedSet<String> tags)
+      String name, long sizeBytes, ClusterVolumeChange.Options options, SortedSet<String> tags)
       throws StorageSystemException {
     PlanBuilder.checkSize(sizeBytes);
     var size = HumanFormat.bytes(sizeBytes);
     return draft
         .step(
             "create volume '%s' of %s (%s)".formatted(name, size, VolumeOptions.text(options)),
-            new VolumeChange.Create(draft.made(name), name, sizeBytes, options, tags))
+            new ClusterVolumeChange.Create(draft.made(name), name, sizeBytes, options, tags))
         .expect("an empty volume '%s' of %s", name, size);
   }
 
   ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
-    var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
+    var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
     var title = "take %d snapshots at one point in time".formatted(changes.size());
     for (var change : changes) {
       if (change.store() != null) {
@@ -57,14 +57,14 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
       var naming = draft.newSnapshot(origin.uuid(), name, change.tags());
       naming.tags().add(VolumeTags.sequence(draft.sequence()));
       snapshots.add(
-          new VolumeChange.SnapshotOf(
+          new ClusterVolumeChange.SnapshotSpec(
               origin.uuid(), draft.made(naming.storedName()), naming.storedName(), naming.tags()));
       draft.touching(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
       if (changes.size() == 1) {
         title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
       }
     }
-    return draft.step(title, new VolumeChange.Snapshot(snapshots));
+    return draft.step(title, new ClusterVolumeChange.Snapshot(snapshots));
   }
 
   ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageSystemException {
@@ -87,7 +87,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         .touching(source)
         .step(
             "clone '%s' as '%s'".formatted(source.name(), name),
-            new VolumeChange.Clone(source.uuid(), draft.made(name), name, thick, tags));
+            new ClusterVolumeChange.Clone(source.uuid(), draft.made(name), name, thick, tags));
   }
 
   /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
@@ -120,7 +120,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
             volume.snapshot()
                 ? "change the tags of '%s'".formatted(volume.name())
                 : "convert '%s' to a snapshot".formatted(volume.name()),
-            new VolumeChange.Update(
+            new ClusterVolumeChange.Update(
                 volume.uuid(),
                 null,
                 List.of(),

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.status.Explanation;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.SpaceUsageExplanation.Action;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.List;
 final class Explanations {
   private Explanations() {}
 
-  static SpaceUsageExplanation of(Explanation explanation, Geometry geometry) {
+  static SpaceUsageExplanation of(VolumeSpaceBreakdown explanation, ExtentGeometry geometry) {
     var volume = explanation.volume();
     var parts = explanation.parts().stream().map(part -> part(part, geometry)).toList();
     var effects = new ArrayList<SpaceUsageExplanation.ActionEffect>();
@@ -41,7 +41,7 @@ final class Explanations {
         .sum();
   }
 
-  private static SpaceUsageExplanation.ExtentGroup part(Explanation.Part part, Geometry geometry) {
+  private static SpaceUsageExplanation.ExtentGroup part(VolumeSpaceBreakdown.ExtentGroup part, ExtentGeometry geometry) {
     return new SpaceUsageExplanation.ExtentGroup(
         part.thin(),
         part.shared(),
@@ -51,16 +51,16 @@ final class Explanations {
         part.costBytes());
   }
 
-  private static SpaceUsageExplanation.ActionEffect effect(Action action, Explanation.Effect effect) {
+  private static SpaceUsageExplanation.ActionEffect effect(Action action, VolumeSpaceBreakdown.SpaceEffect effect) {
     return new SpaceUsageExplanation.ActionEffect(
         action,
-        effect.atOnceBytes(),
+        effect.immediateBytes(),
         effect.settledBytes(),
         effect.firstWriteBytes(),
         effect.refusal());
   }
 
-  private static SpaceUsageExplanation.DiskLossImpact loss(Explanation.DiskLoss loss) {
+  private static SpaceUsageExplanation.DiskLossImpact loss(VolumeSpaceBreakdown.DiskLossImpact loss) {
     return new SpaceUsageExplanation.DiskLossImpact(
         loss.node(),
         loss.disk(),

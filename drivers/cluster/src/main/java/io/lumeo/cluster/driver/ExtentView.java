@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.List;
 
 /// An extent of a volume, for the CLI.
@@ -41,7 +41,7 @@ public record ExtentView(
         extent.referrers(),
         extent.costBytes(),
         extent.located(),
-        slot.current().stream().map(Replica::node).toList(),
-        slot.current().stream().filter(replica -> !replica.down()).map(Replica::node).toList());
+        slot.current().stream().map(ReplicaLocation::node).toList(),
+        slot.current().stream().filter(replica -> !replica.down()).map(ReplicaLocation::node).toList());
   }
 }

@@ -20,7 +20,7 @@ record FloatingSocket(String gateway, String uri) {
   private static final String SOCKET = "?socket=";
 
   /// Empty unless there is such a link to one of these gateways.
-  static Optional<FloatingSocket> find(Path credentials, List<ClusterStatus.Gateway> gateways) {
+  static Optional<FloatingSocket> find(Path credentials, List<ClusterStatus.GatewayInfo> gateways) {
     var link = credentials.resolveSibling("nbd.sock");
     if (!Files.isSymbolicLink(link)) {
       return Optional.empty();

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.AdminRequest.ExtentInfo;
-import io.lumeo.cluster.protocol.AdminRequest.Volumes;
+import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
@@ -76,10 +76,10 @@ final class Masters {
   ClusterStatus status() throws StorageSystemException {
     var what = "query the cluster's masters";
     try {
-      return with(what, open -> open.call(new AdminRequest.Status(false), ELECTION, ELECTION));
+      return with(what, open -> open.call(new AdminRequest.GetStatus(false), ELECTION, ELECTION));
     } catch (StorageSystemException.Unreachable _) {
       // If no master answers at all, this fails in the same way.
-      var any = call(what, new AdminRequest.Status(true));
+      var any = call(what, new AdminRequest.GetStatus(true));
       return any.stale() && any.masters().leader() != null ? ofLeaderElse(any) : any;
     }
   }
@@ -87,7 +87,7 @@ final class Masters {
   /// A master that knows a leader suggests that the first attempt was only slow.
   private ClusterStatus ofLeaderElse(ClusterStatus stale) throws StorageSystemException {
     try {
-      return call("query the cluster's masters", new AdminRequest.Status(false));
+      return call("query the cluster's masters", new AdminRequest.GetStatus(false));
     } catch (StorageSystemException.Unreachable _) {
       return stale;
     }
@@ -95,7 +95,7 @@ final class Masters {
 
   /// Lists all volumes and snapshots. The result is consistent unless changes keep arriving; then
   /// each entry is valid at some point during the call, and the sequence is that of the first page.
-  Volumes volumes(boolean stale) throws StorageSystemException {
+  VolumePage volumes(boolean stale) throws StorageSystemException {
     for (int attempt = 1; ; attempt++) {
       var first = page(null, stale);
       var all = new ArrayList<>(first.volumes());
@@ -107,17 +107,17 @@ final class Masters {
         isStale |= last.stale();
       }
       if (last.sequence() == first.sequence() || attempt == ATTEMPTS) {
-        return new Volumes(all, first.sequence(), isStale);
+        return new VolumePage(all, first.sequence(), isStale);
       }
     }
   }
 
-  private Volumes page(@Nullable String after, boolean stale) throws StorageSystemException {
+  private VolumePage page(@Nullable String after, boolean stale) throws StorageSystemException {
     return call("list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE, stale));
   }
 
   /// Returns the given volumes and snapshots, skipping missing ones.
-  Volumes get(String... uuids) throws StorageSystemException {
+  VolumePage get(String... uuids) throws StorageSystemException {
     return call("query the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
   }
 
@@ -144,7 +144,7 @@ final class Masters {
   private synchronized AdminClient acquire() throws StorageSystemException {
     if (client == null) {
       if (Files.notExists(directory)
-          || (Files.isReadable(directory) && !Credentials.exist(directory))) {
+          || (Files.isReadable(directory) && !NodeCredentials.exist(directory))) {
         throw new StorageSystemException.NotFound(
             "%s contains no administrator credentials".formatted(directory),
             RemedyAction.CREATE_CLUSTER

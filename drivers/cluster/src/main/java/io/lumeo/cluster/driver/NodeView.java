@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 /// @param asyncWal whether it is a datanode known to have `wal_sync_mode: async`
 public record NodeView(
     String name,
-    Peer.Role role,
+    PeerIdentity.Role role,
     State state,
     boolean leader,
     String address,
     @Nullable String host,
     @Nullable String zone,
     @Nullable NodeMode mode,
-    ClusterStatus.@Nullable Space space,
-    List<DatanodeStatus.Disk> disks,
+    ClusterStatus.@Nullable SpaceUsage space,
+    List<DatanodeStatus.DiskStatus> disks,
     @Nullable Integer extents,
     @Nullable Boolean safeToStop,
     @Nullable Integer remainingExtents,
@@ -59,12 +59,12 @@ public record NodeView(
         .toList();
   }
 
-  private static NodeView of(ReplicatedLog.Member member, ClusterStatus status) {
+  private static NodeView of(ReplicatedLog.RaftMember member, ClusterStatus status) {
     var group = status.masters();
     var name = member.node();
     return new NodeView(
         name,
-        Peer.Role.MASTER,
+        PeerIdentity.Role.MASTER,
         name.equals(group.self()) ? State.UP : state(!group.silent().contains(name), status),
         !status.stale() && name.equals(group.leader()),
         member.address(),
@@ -82,11 +82,11 @@ public record NodeView(
         false);
   }
 
-  private static NodeView of(ClusterStatus.Datanode datanode, ClusterStatus status) {
+  private static NodeView of(ClusterStatus.DatanodeInfo datanode, ClusterStatus status) {
     var told = datanode.status();
     return new NodeView(
         told.node(),
-        Peer.Role.DATANODE,
+        PeerIdentity.Role.DATANODE,
         state(datanode.up(), status),
         false,
         told.address(),
@@ -104,10 +104,10 @@ public record NodeView(
         status.hasAsyncWal(told.node()));
   }
 
-  private static NodeView of(ClusterStatus.Gateway gateway, ClusterStatus status) {
+  private static NodeView of(ClusterStatus.GatewayInfo gateway, ClusterStatus status) {
     return new NodeView(
         gateway.node(),
-        Peer.Role.GATEWAY,
+        PeerIdentity.Role.GATEWAY,
         state(gateway.up(), status),
         false,
         gateway.address(),

@@ -3,10 +3,10 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.ReplicatedVolume;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.network.SerialLoop;
-import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.network.SerialEventLoop;
+import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
@@ -22,19 +22,19 @@ import java.util.UUID;
 final class PrivateGateway implements Closeable {
   private static final System.Logger LOG = System.getLogger(PrivateGateway.class.getName());
 
-  private final SerialLoop loop =
-      new SerialLoop(
+  private final SerialEventLoop loop =
+      new SerialEventLoop(
           "private-gateway",
           bug -> LOG.log(System.Logger.Level.ERROR, "the embedded gateway failed", bug));
-  private final TlsNetwork network;
+  private final TlsRpcTransport network;
   private final Gateway gateway;
-  private final Geometry geometry;
+  private final ExtentGeometry geometry;
 
   private PrivateGateway(AdminClient admin, ClusterStatus status) {
     // Unique, as several commands may use the same credentials at once.
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
     geometry = status.geometry();
-    network = new TlsNetwork(loop, admin.credentials());
+    network = new TlsRpcTransport(loop, admin.credentials());
     gateway =
         new Gateway(
             loop,
@@ -46,10 +46,10 @@ final class PrivateGateway implements Closeable {
   static PrivateGateway start(Masters masters) throws StorageSystemException {
     return masters.with(
         "query the cluster's masters",
-        admin -> new PrivateGateway(admin, admin.call(new AdminRequest.Status(false))));
+        admin -> new PrivateGateway(admin, admin.call(new AdminRequest.GetStatus(false))));
   }
 
-  Geometry geometry() {
+  ExtentGeometry geometry() {
     return geometry;
   }
 

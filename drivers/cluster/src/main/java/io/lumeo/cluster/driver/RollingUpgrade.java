@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.network.Greeting;
+import io.lumeo.cluster.network.RpcHandshake;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer.Role;
-import io.lumeo.cluster.protocol.Software;
+import io.lumeo.cluster.protocol.PeerIdentity.Role;
+import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -78,7 +78,7 @@ public final class RollingUpgrade {
     for (var node : NodeView.all(status)) {
       var software = greet(node.name(), node.address()).software();
       requireNone(unfit(node.name(), software));
-      if (all || !software.equals(Software.CURRENT)) {
+      if (all || !software.equals(SoftwareVersion.CURRENT)) {
         // A running repair may still add a replica; the node's restart waits for it.
         if (healing(status).isEmpty()) {
           requireNone(soleReplica(node));
@@ -150,7 +150,7 @@ public final class RollingUpgrade {
           masters
               .with(
                   "contact " + step.node(),
-                  client -> client.call(step.address(), new AdminRequest.Status(true), ANSWER))
+                  client -> client.call(step.address(), new AdminRequest.GetStatus(true), ANSWER))
               .masters();
       return unless(
           own.leader() != null && own.appliedIndex() >= committed,
@@ -165,10 +165,10 @@ public final class RollingUpgrade {
     settings.restart().of(step);
     await(() -> {
       var now = greet(node, step.address());
-      if (!now.equals(before) && !now.software().equals(Software.CURRENT)) {
+      if (!now.equals(before) && !now.software().equals(SoftwareVersion.CURRENT)) {
         throw new StorageSystemException.Refused(
             "%s restarted with %s; install %s on its machine"
-                .formatted(node, now.software(), Software.CURRENT));
+                .formatted(node, now.software(), SoftwareVersion.CURRENT));
       }
       return unless(!now.equals(before), "%s has not restarted yet", node);
     });
@@ -232,8 +232,8 @@ public final class RollingUpgrade {
     return unless(unwell == 0, "%d extents have a missing or damaged replica", unwell);
   }
 
-  private static Optional<String> unfit(String node, Software software) {
-    var target = Software.CURRENT.protocol();
+  private static Optional<String> unfit(String node, SoftwareVersion software) {
+    var target = SoftwareVersion.CURRENT.protocol();
     return target.isBefore(software.protocol())
         ? Optional.of("%s runs %s, and downgrades are not supported".formatted(node, software))
         : software.protocol().conflictWith(target);
@@ -263,13 +263,13 @@ public final class RollingUpgrade {
         .thenComparing(step -> step.node().equals(status.masters().leader()));
   }
 
-  private Greeting greet(String node, String address) throws StorageSystemException {
-    return masters.with("contact " + node, client -> client.greet(address, ANSWER));
+  private RpcHandshake greet(String node, String address) throws StorageSystemException {
+    return masters.with("contact " + node, client -> client.handshake(address, ANSWER));
   }
 
   private long incarnation(String node) throws StorageSystemException {
     return masters.status().datanodes().stream()
-        .map(ClusterStatus.Datanode::status)
+        .map(ClusterStatus.DatanodeInfo::status)
         .filter(datanode -> datanode.node().equals(node))
         .findFirst()
         .orElseThrow(() -> new StorageSystemException.NotFound("unknown datanode " + node))

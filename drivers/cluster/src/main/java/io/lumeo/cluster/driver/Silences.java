@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.network.NodeProbe;
+import io.lumeo.cluster.network.NodeConnectivityProbe;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -22,7 +22,7 @@ final class Silences {
 
   /// Returns the causes found, by node name. Blocks for a few seconds at most.
   static Map<String, String> examine(ClusterStatus status) {
-    var probe = new NodeProbe(status.uuid(), InstantSource.system(), PATIENCE);
+    var probe = new NodeConnectivityProbe(status.uuid(), InstantSource.system(), PATIENCE);
     var reasons = new ConcurrentSkipListMap<String, String>();
     NodeView.all(status).stream()
         .filter(node -> isSilent(node, status))
@@ -31,7 +31,7 @@ final class Silences {
             CompletableFuture.runAsync(
                 () ->
                     probe
-                        .examine(node.name(), node.address())
+                        .diagnose(node.name(), node.address())
                         .ifPresent(why -> reasons.put(node.name(), why)),
                 Thread::startVirtualThread))
         .toList()
@@ -42,11 +42,11 @@ final class Silences {
   /// A datanode that responds to probes stays up without heartbeats, but then has no stats.
   private static boolean isSilent(NodeView node, ClusterStatus status) {
     if (status.stale()) {
-      return node.role() == Peer.Role.MASTER && node.state() != NodeView.State.UP;
+      return node.role() == PeerIdentity.Role.MASTER && node.state() != NodeView.State.UP;
     }
     return node.state() == NodeView.State.DOWN
         || (status.haltReason().isEmpty()
             && node.mode() == NodeMode.IN_SERVICE
-            && status.vitals(node.name()).isEmpty());
+            && status.datanodeStats(node.name()).isEmpty());
   }
 }

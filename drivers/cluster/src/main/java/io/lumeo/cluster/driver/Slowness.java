@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -21,9 +21,9 @@ final class Slowness {
 
   private Slowness() {}
 
-  static List<Problem> of(List<Vitals> datanodes) {
+  static List<Problem> of(List<DatanodeStats> datanodes) {
     var found = new ArrayList<Problem>();
-    if (areAllSlow(datanodes, Vitals::diskMicros)) {
+    if (areAllSlow(datanodes, DatanodeStats::diskMicros)) {
       found.add(
           Problem.of(
               ProblemCode.CLUSTER_SLOW,
@@ -32,7 +32,7 @@ final class Slowness {
               RemedyAction.LIMIT_REPAIR
                   .of("RATE")
                   .withInstruction("Add disks or datanodes, or limit repair: {command}")));
-    } else if (areAllSlow(datanodes, Vitals::roundTripMicros)) {
+    } else if (areAllSlow(datanodes, DatanodeStats::roundTripMicros)) {
       found.add(
           slow(
               ClusterInventory.POOL,
@@ -44,7 +44,7 @@ final class Slowness {
     return found;
   }
 
-  private static Optional<Problem> ofOne(Vitals it) {
+  private static Optional<Problem> ofOne(DatanodeStats it) {
     var node = it.node();
     if (it.diskMicros() > SLOW_MICROS) {
       return Optional.of(
@@ -76,7 +76,7 @@ final class Slowness {
   }
 
   /// Considers only datanodes with a measurement, and requires at least two.
-  private static boolean areAllSlow(List<Vitals> datanodes, ToLongFunction<Vitals> micros) {
+  private static boolean areAllSlow(List<DatanodeStats> datanodes, ToLongFunction<DatanodeStats> micros) {
     var measured =
         datanodes.stream().mapToLong(micros).filter(time -> time > 0).summaryStatistics();
     return measured.getCount() > 1 && measured.getMin() > SLOW_MICROS;

@@ -13,12 +13,12 @@ import java.util.stream.LongStream;
 /// @param replicas of each byte: the default, or the number of those datanodes if that is smaller
 public record UsableSpace(long sizeBytes, long freeBytes, int replicas) {
   static UsableSpace of(ClusterStatus status) {
-    var unheard = status.unheardDatanodes();
+    var unheard = status.suspectedDatanodes();
     var nodes =
         status.datanodes().stream()
             .filter(node -> node.up() && node.mode() == NodeMode.IN_SERVICE)
             .filter(node -> !unheard.contains(node.status().node()))
-            .map(ClusterStatus.Datanode::space)
+            .map(ClusterStatus.DatanodeInfo::space)
             .filter(space -> space.validBytes() > 0)
             .toList();
     int replicas = Math.clamp(nodes.size(), 1, VolumeOptions.DEFAULT_REPLICAS);
@@ -38,7 +38,7 @@ public record UsableSpace(long sizeBytes, long freeBytes, int replicas) {
   /// A datanode holds at most one replica of a byte. So however large the k largest are, the others
   /// must hold all but k replicas.
   private static long placeableBytes(
-      List<ClusterStatus.Space> nodes, int replicas, ToLongFunction<ClusterStatus.Space> rawBytes) {
+      List<ClusterStatus.SpaceUsage> nodes, int replicas, ToLongFunction<ClusterStatus.SpaceUsage> rawBytes) {
     long[] ascending =
         nodes.stream().mapToLong(rawBytes).map(bytes -> Math.max(0, bytes)).sorted().toArray();
     return LongStream.range(0, replicas)

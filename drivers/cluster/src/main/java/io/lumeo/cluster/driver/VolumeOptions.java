@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import java.util.ArrayList;
@@ -36,10 +36,10 @@ final class VolumeOptions {
   private VolumeOptions() {}
 
   /// Parses the options of a new volume.
-  static VolumeChange.Options ofNew(Map<String, String> given) throws StorageSystemException {
+  static ClusterVolumeChange.Options ofNew(Map<String, String> given) throws StorageSystemException {
     VolumeOption.check(ALL, given);
     var local = PREFER_LOCAL.valueIn(given);
-    return new VolumeChange.Options(
+    return new ClusterVolumeChange.Options(
         Integer.parseInt(REPLICAS.valueIn(given)),
         Integer.parseInt(MIN_REPLICAS.valueIn(given)),
         Boolean.parseBoolean(THICK.valueIn(given)),
@@ -55,7 +55,7 @@ final class VolumeOptions {
   }
 
   /// Formats options in command-line syntax: `replicas=2,thick`.
-  static String text(VolumeChange.Options options) {
+  static String text(ClusterVolumeChange.Options options) {
     var words = new ArrayList<>(List.of(REPLICAS.name() + "=" + options.replicas()));
     if (options.minReplicas() > 1) {
       words.add(MIN_REPLICAS.name() + "=" + options.minReplicas());

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.cluster.protocol.AdminRequest.Volumes;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Software;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -33,20 +33,20 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class ClusterHealthCheckTest {
-  private static final ClusterStatus.Space SPACE = new ClusterStatus.Space(100, 0, 0, 0, 0, 0, 0);
+  private static final ClusterStatus.SpaceUsage SPACE = new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
   private static final String POOL = ClusterInventory.POOL;
   private static final Problem DOWN = ClusterProblems.datanodeDown("d1");
   private static final Problem KEPT_OUT = ClusterProblems.datanodeStale("d1");
   private static final Problem OVERDUE = ClusterProblems.maintenanceOverdue("d1", 24);
   private static final Problem UNHEARD = ClusterProblems.heartbeatsMissing("d1", "m");
   private static final Problem CONFLICT =
-      ClusterProblems.protocolConflict("d1", Software.CURRENT, "they do not run together");
+      ClusterProblems.protocolConflict("d1", SoftwareVersion.CURRENT, "they do not run together");
   private static final Problem NOT_HEALED = ClusterProblems.repairBlocked(2, "no room");
 
-  private final List<ClusterStatus.Version> versions = new ArrayList<>();
-  private final List<ClusterStatus.Copy> copies = new ArrayList<>();
+  private final List<ClusterStatus.NodeVersion> versions = new ArrayList<>();
+  private final List<ClusterStatus.CopyProgress> copies = new ArrayList<>();
   private NodeMode mode = NodeMode.IN_SERVICE;
-  private ClusterStatus.Space nodeSpace = SPACE;
+  private ClusterStatus.SpaceUsage nodeSpace = SPACE;
   private boolean isUp = true;
   private boolean isStale;
   private int degraded;
@@ -106,14 +106,14 @@ class ClusterHealthCheckTest {
     degraded = 3;
     assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
 
-    copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
+    copies.add(new ClusterStatus.CopyProgress(1, "d1", "repair", 0, 1));
     assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
   }
 
   @Test
   void aRepairInProgressIsAWarningExceptDuringMaintenance() {
     degraded = 3;
-    copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
+    copies.add(new ClusterStatus.CopyProgress(1, "d1", "repair", 0, 1));
     assertThat(found()).containsExactly("cluster-problem " + POOL);
 
     mode = NodeMode.MAINTENANCE;
@@ -122,7 +122,7 @@ class ClusterHealthCheckTest {
 
   @Test
   void aClusterWithoutUsableSpaceIsNotOk() {
-    nodeSpace = new ClusterStatus.Space(100, 80, 80, 0, 0, 0, 20);
+    nodeSpace = new ClusterStatus.SpaceUsage(100, 80, 80, 0, 0, 0, 20);
 
     assertThat(ClusterHealthCheck.of(status()).health().isOk()).isFalse();
     assertThat(found()).containsExactly("disk-nearly-full " + POOL);
@@ -150,7 +150,7 @@ class ClusterHealthCheckTest {
   void fullDisksAreASymptomOfThePool() {
     var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
     var inventory =
-        new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
+        new ClusterInventory(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of());
 
     assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
@@ -164,7 +164,7 @@ class ClusterHealthCheckTest {
     var volumes =
         List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
     var inventory =
-        new ClusterInventory(status).of("c", new Volumes(volumes, 1, false), Instant.EPOCH);
+        new ClusterInventory(status).of("c", new VolumePage(volumes, 1, false), Instant.EPOCH);
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
         new RemedyAdvisor(
@@ -190,7 +190,7 @@ class ClusterHealthCheckTest {
     var status =
         status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
     var inventory =
-        new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
+        new ClusterInventory(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
 
     var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
@@ -206,17 +206,17 @@ class ClusterHealthCheckTest {
 
   @Test
   void severalVersionsAreTold() {
-    versions.add(new ClusterStatus.Version("m", Software.CURRENT));
-    versions.add(new ClusterStatus.Version("d1", Software.CURRENT));
+    versions.add(new ClusterStatus.NodeVersion("m", SoftwareVersion.CURRENT));
+    versions.add(new ClusterStatus.NodeVersion("d1", SoftwareVersion.CURRENT));
     assertThat(found()).isEmpty();
 
-    versions.add(new ClusterStatus.Version("d2", new Software("0.0.1", ProtocolVersion.CURRENT)));
+    versions.add(new ClusterStatus.NodeVersion("d2", new SoftwareVersion("0.0.1", ProtocolVersion.CURRENT)));
     assertThat(found()).containsExactly("note versions-mixed " + POOL);
   }
 
   /// The volume `db` at second 0, and after that its snapshots. The uuid is the name.
   private static VolumeInfo volume(String name, int second) {
-    var options = new VolumeChange.Options(1, 1, false, null, false);
+    var options = new ClusterVolumeChange.Options(1, 1, false, null, false);
     var made = Instant.ofEpochSecond(second);
     var origin = second == 0 ? null : "db";
     return new VolumeInfo(
@@ -250,17 +250,17 @@ class ClusterHealthCheckTest {
 
   private ClusterStatus status(Problem... reported) {
     var told = new DatanodeStatus("d1", "", "h", "z", 1, 1, 0, List.of(), null);
-    var waiting = List.of(new ClusterStatus.Wait(2, "no room"));
+    var waiting = List.of(new ClusterStatus.WaitReason(2, "no room"));
     return new ClusterStatus(
         "uuid",
         isStale,
-        Geometry.STANDARD,
-        Timings.STANDARD,
-        new ReplicatedLog.Status("m", "m", 1, 1, List.of(), List.of()),
-        List.of(new ClusterStatus.Datanode(told, isUp, mode, nodeSpace, 0, true, 0)),
+        ExtentGeometry.STANDARD,
+        ClusterTimeouts.STANDARD,
+        new ReplicatedLog.RaftStatus("m", "m", 1, 1, List.of(), List.of()),
+        List.of(new ClusterStatus.DatanodeInfo(told, isUp, mode, nodeSpace, 0, true, 0)),
         List.of(),
         SPACE,
-        new ClusterStatus.Healing(
+        new ClusterStatus.RepairStatus(
             9, degraded, 0, 0, 0, false, 0, copies, waiting, List.of(), List.of()),
         List.of(reported),
         versions,

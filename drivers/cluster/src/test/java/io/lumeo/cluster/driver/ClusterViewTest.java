@@ -2,12 +2,12 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Machines;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ClusterViewTest {
-  private static final ClusterStatus.Space SPACE = new ClusterStatus.Space(100, 0, 0, 0, 0, 0, 0);
-  private static final Redundancy.Coding CODE = new Redundancy.Coding(6, 3, Duration.ZERO, 0);
+  private static final ClusterStatus.SpaceUsage SPACE = new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
+  private static final RedundancyPolicy.ErasureCoding CODE = new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 0);
 
   @Test
   void everyLineThatRequiresActionMakesTheClusterAndItsPoolUnhealthy() {
@@ -57,12 +57,12 @@ class ClusterViewTest {
     assertThat(usable()).isEqualTo(new UsableSpace(0, 0, 1));
   }
 
-  private static UsableSpace usable(ClusterStatus.Datanode... nodes) {
+  private static UsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {
     return UsableSpace.of(JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
   }
 
-  private static ClusterStatus.Datanode datanode(boolean up, long size, long allocated) {
-    var space = new ClusterStatus.Space(size, 0, allocated, 0, 0, 0, size / 5);
+  private static ClusterStatus.DatanodeInfo datanode(boolean up, long size, long allocated) {
+    var space = new ClusterStatus.SpaceUsage(size, 0, allocated, 0, 0, 0, size / 5);
     return JsonRecordMapper.with(datanodes(1).getFirst(), Map.of("up", up, "space", space));
   }
 
@@ -78,22 +78,22 @@ class ClusterViewTest {
 
   @Test
   void theDoctorTellsOfTooFewZonesButNotOfTheOnlyOne() {
-    assertThat(Machines.of(datanodes(3)).shortage(CODE)).isEmpty();
-    assertThat(Machines.of(datanodes(1)).shortage(CODE)).isPresent();
-    assertThat(Machines.of(datanodes(1)).problem(CODE)).isEmpty();
+    assertThat(ClusterTopology.of(datanodes(3)).placementWarning(CODE)).isEmpty();
+    assertThat(ClusterTopology.of(datanodes(1)).placementWarning(CODE)).isPresent();
+    assertThat(ClusterTopology.of(datanodes(1)).problem(CODE)).isEmpty();
 
-    var told = status(Machines.of(datanodes(2)).problem(CODE).stream().toList());
+    var told = status(ClusterTopology.of(datanodes(2)).problem(CODE).stream().toList());
 
     assertThat(ClusterHealthCheck.of(told).findings(Map.of()))
         .extracting(Problem::code)
         .containsExactly(ProblemCode.ZONES_TOO_FEW);
   }
 
-  private static List<ClusterStatus.Datanode> datanodes(int zones) {
+  private static List<ClusterStatus.DatanodeInfo> datanodes(int zones) {
     return IntStream.range(0, 9)
         .mapToObj(n ->
             new DatanodeStatus("d" + n, "", "h" + n, "z" + n % zones, 1, 1, 0, List.of(), null))
-        .map(told -> new ClusterStatus.Datanode(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
+        .map(told -> new ClusterStatus.DatanodeInfo(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
         .toList();
   }
 
@@ -101,13 +101,13 @@ class ClusterViewTest {
     return new ClusterStatus(
         "uuid",
         false,
-        Geometry.STANDARD,
-        Timings.STANDARD,
-        new ReplicatedLog.Status("m", "m", 1, 1, List.of(), List.of()),
+        ExtentGeometry.STANDARD,
+        ClusterTimeouts.STANDARD,
+        new ReplicatedLog.RaftStatus("m", "m", 1, 1, List.of(), List.of()),
         datanodes(2),
         List.of(),
         SPACE,
-        new ClusterStatus.Healing(
+        new ClusterStatus.RepairStatus(
             0, 0, 0, 0, 0, false, 0, List.of(), List.of(), List.of(), List.of()),
         reported,
         List.of(),

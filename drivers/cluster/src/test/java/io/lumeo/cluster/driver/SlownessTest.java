@@ -2,14 +2,14 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.problem.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SlownessTest {
-  private static final Vitals WELL = vitals("a", 2, 0, 1, 1);
-  private static final Vitals IDLE = vitals("b", 0, 0, 0, 0);
+  private static final DatanodeStats WELL = vitals("a", 2, 0, 1, 1);
+  private static final DatanodeStats IDLE = vitals("b", 0, 0, 0, 0);
 
   @Test
   void oneSlowNodeIsNamedWithItsDiskOrItsNetwork() {
@@ -36,14 +36,14 @@ class SlownessTest {
             "requests on d are queued for 8 ms because of 'max_concurrent_writes'");
   }
 
-  private static List<String> details(Vitals... datanodes) {
+  private static List<String> details(DatanodeStats... datanodes) {
     return Slowness.of(List.of(datanodes)).stream().map(Problem::detail).toList();
   }
 
   /// From milliseconds.
-  private static Vitals vitals(
+  private static DatanodeStats vitals(
       String node, long disk, long readWait, long writeWait, long roundTrip) {
-    return new Vitals(
+    return new DatanodeStats(
         node, false, "big", disk * 1000, readWait * 1000, writeWait * 1000, roundTrip * 1000);
   }
 }

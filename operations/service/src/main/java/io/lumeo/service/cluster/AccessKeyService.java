@@ -5,7 +5,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyView;
-import io.lumeo.s3.auth.AccessKeys;
+import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,7 +19,7 @@ public record AccessKeyService(ChosenCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   public List<AccessKeyView> list() throws StorageSystemException {
-    return with("list the keys", AccessKeys::list);
+    return with("list the keys", AccessKeyStore::list);
   }
 
   /// Creates a key. Its secret is returned only here.
@@ -28,7 +28,7 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @param validFor null until it is revoked
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public AccessKeys.Issued create(
+  public AccessKeyStore.IssuedAccessKey create(
       String name, UserRole role, List<String> limits, @Nullable Duration validFor)
       throws StorageSystemException, IOException {
     return cluster.change(
@@ -44,7 +44,7 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @throws IOException if the audit log cannot be written
   public AccessKey confirm(String name) throws StorageSystemException, IOException {
 
-    var key = with("confirm the key", keys -> keys.named(name));
+    var key = with("confirm the key", keys -> keys.get(name));
     cluster.change(
         "key.confirm",
         "keys/" + key.name(),
@@ -65,7 +65,7 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public AccessKey revoke(String name) throws StorageSystemException, IOException {
 
-    var key = with("revoke the key", keys -> keys.named(name));
+    var key = with("revoke the key", keys -> keys.get(name));
     cluster.context().confirm("clients that use key '%s' will lose access".formatted(key.name()));
     cluster.change(
         "key.delete",
@@ -87,14 +87,14 @@ public record AccessKeyService(ChosenCluster cluster) {
   }
 
   private interface Work<T> {
-    T with(AccessKeys keys) throws IOException;
+    T with(AccessKeyStore keys) throws IOException;
   }
 
   private <T> T with(String what, Work<T> work) throws StorageSystemException {
     try {
       return cluster
           .administration()
-          .withFiles(what, files -> work.with(new AccessKeys(files, InstantSource.system())));
+          .withFiles(what, files -> work.with(new AccessKeyStore(files, InstantSource.system())));
     } catch (IOException e) {
       throw ClusterAdministration.failure(what, e);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.backup.BackupKind;
-import io.lumeo.cluster.backup.BackupPlace;
+import io.lumeo.cluster.backup.BackupLocation;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.driver.ExtentView;
 import io.lumeo.cluster.files.FileRecovery;
@@ -44,7 +44,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
       throws StorageSystemException, IOException {
 
     var kind = data ? BackupKind.DATA : BackupKind.METADATA;
-    try (var place = BackupPlace.of(where, variables::get)) {
+    try (var place = BackupLocation.of(where, variables::get)) {
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       BackupSummary taken;
       try (var bar = cluster.context().progress(Activity.STEPS)) {
@@ -150,7 +150,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
     }
-    var order = new FileRecovery.Order(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
+    var order = new FileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
     try (var bar = cluster.context().progress(Activity.STEPS)) {
       var administration = cluster.administration();
@@ -201,14 +201,14 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   ///
   /// @throws StorageSystemException.NotFound if the report does not list it
   private static String loss(RestoreReport report, String id) throws StorageSystemException {
-    if (report.latecomers().contains(id)) {
+    if (report.staleDatanodes().contains(id)) {
       return "all replicas on %s will be deleted, including those newer than the cluster's"
           .formatted(id);
     }
     if (report.heldSegments().contains(id)) {
       return "files written to %s since the backup will no longer be recoverable".formatted(id);
     }
-    return report.found().stream()
+    return report.orphans().stream()
         .filter(found -> found.id().equals(id))
         .map(found ->
             "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), meaning(found)))
@@ -220,7 +220,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Describes the origin of orphan extents.
-  public static String meaning(RestoreReport.Found found) {
+  public static String meaning(RestoreReport.OrphanGroup found) {
     return switch (found.kind()) {
       case NEW_VOLUME -> "a volume or files created after the backup";
       case FRAGMENTS -> "fragments of files erasure-coded after the backup";

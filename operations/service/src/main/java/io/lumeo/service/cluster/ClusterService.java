@@ -8,8 +8,8 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Software;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
@@ -125,7 +125,7 @@ public record ClusterService(ChosenCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String newToken(Peer.Role role, Duration validFor) throws StorageSystemException, IOException {
+  public String newToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
@@ -182,7 +182,7 @@ public record ClusterService(ChosenCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void revoke(Peer peer) throws StorageSystemException, IOException {
+  public void revoke(PeerIdentity peer) throws StorageSystemException, IOException {
     var whose = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
     cluster.context().confirm(whose + " will be revoked");
     cluster.change(
@@ -213,7 +213,7 @@ public record ClusterService(ChosenCluster cluster) {
     for (var step : plan) {
       lines.add("%s # runs %s".formatted(HostCommand.of(restart.wordsFor(step)), step.runs()));
     }
-    var result = new Upgrade(Software.CURRENT.toString(), plan, lines);
+    var result = new Upgrade(SoftwareVersion.CURRENT.toString(), plan, lines);
     if (!plan.isEmpty() && !cluster.context().dryRun()) {
       stop.arm();
       cluster.change(

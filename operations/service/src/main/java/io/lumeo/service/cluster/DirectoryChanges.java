@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
@@ -37,13 +37,13 @@ final class DirectoryChanges {
     void take(List<FileVersion> versions) throws IOException;
   }
 
-  private final FileStore files;
+  private final VersionedFileStore files;
   private final String directory;
   private final ProgressMonitor progress;
   private long done;
 
   /// @param directory ends with a slash, or is empty for all files
-  DirectoryChanges(FileStore files, String directory, ProgressMonitor progress) {
+  DirectoryChanges(VersionedFileStore files, String directory, ProgressMonitor progress) {
     this.files = files;
     this.directory = directory;
     this.progress = progress;
@@ -64,7 +64,7 @@ final class DirectoryChanges {
         () -> "deleted " + changed("file"),
         versions -> {
           var file = versions.getFirst();
-          var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+          var _ = files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
         });
   }
 

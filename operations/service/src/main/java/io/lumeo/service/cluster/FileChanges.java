@@ -1,13 +1,13 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -18,24 +18,24 @@ import java.util.List;
 import java.util.Optional;
 
 /// Prepares changes of files. Each first asks for confirmation if it would lose data.
-record FileChanges(FileStore files, ChosenCluster cluster) {
+record FileChanges(VersionedFileStore files, ChosenCluster cluster) {
   /// A change that needs no further confirmation.
   interface Agreed {
     Outcome make() throws IOException;
   }
 
   /// Returns a precondition that limits an upload to replacing the version that the user confirmed.
-  Precondition mayReplace(String path) throws IOException {
+  FilePrecondition mayReplace(String path) throws IOException {
     if (!cluster.context().requester().prompts()
         || !DirectoryRule.of(path, files.rules()).keepVersions().isZero()) {
-      return Precondition.NONE;
+      return FilePrecondition.NONE;
     }
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
     if (old == null) {
-      return new Precondition.Absent();
+      return new FilePrecondition.Absent();
     }
     cluster.context().confirm(FileDescriptions.of(old) + " will be permanently replaced");
-    return new Precondition.HasEtag(old.etag());
+    return new FilePrecondition.HasEtag(old.etag());
   }
 
   /// @param progress receives the progress of a recursive deletion
@@ -72,7 +72,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
           .confirm(FileDescriptions.of(file) + " will be permanently deleted because its directory has no trash");
     }
     return () -> {
-      var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+      var _ = files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
       var how = keep.isZero() ? " permanently" : "; trash retention: " + FileDescriptions.time(keep);
       return new Outcome("deleted " + FileDescriptions.of(file) + how, file);
     };
@@ -130,7 +130,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   }
 
   Agreed abort(long id) throws IOException {
-    var upload = files.upload(id).orElseThrow(() -> Upload.notFound(id));
+    var upload = files.upload(id).orElseThrow(() -> MultipartUpload.notFound(id));
     return () -> {
       files.abortUpload(id);
       return new Outcome("aborted the upload of " + upload.path(), upload);

@@ -2,7 +2,7 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
@@ -20,9 +20,9 @@ public final class FileDescriptions {
         .formatted(time(rule.keepVersions()), time(rule.keepDeleted()), of(rule.redundancy()));
   }
 
-  public static String of(Redundancy redundancy) {
+  public static String of(RedundancyPolicy redundancy) {
     var text = count(redundancy.replicas(), "replica");
-    var coding = redundancy.coding();
+    var coding = redundancy.erasureCoding();
     if (coding == null) {
       return text;
     }

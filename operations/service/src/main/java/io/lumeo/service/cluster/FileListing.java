@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
@@ -69,8 +69,8 @@ public record FileListing(
           file.metadata());
     }
 
-    static Row of(Upload upload, List<Upload.Part> parts) {
-      long bytes = parts.stream().mapToLong(Upload.Part::sizeBytes).sum();
+    static Row of(MultipartUpload upload, List<MultipartUpload.Part> parts) {
+      long bytes = parts.stream().mapToLong(MultipartUpload.Part::sizeBytes).sum();
       return new Row(
           upload.id(), Kind.UPLOAD, upload.path(), bytes, upload.begunAt(), "", upload.metadata());
     }
@@ -129,7 +129,7 @@ public record FileListing(
     return rows;
   }
 
-  private List<Row> unfinished(FileStore files) throws IOException {
+  private List<Row> unfinished(VersionedFileStore files) throws IOException {
     var rows = new ArrayList<Row>();
     var page = files.uploads(FileNames.path(prefix), FileNames.path(after), Long.MAX_VALUE, 1000);
     while (!page.isEmpty() && !isEnough(rows)) {

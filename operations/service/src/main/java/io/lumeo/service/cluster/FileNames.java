@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FileQuery;
@@ -35,7 +35,7 @@ final class FileNames {
 
   /// Resolves a name to a directory that contains a file in `scope`. The empty name, which a script
   /// may pass by accident, matches nothing.
-  static Optional<String> directory(FileStore files, String name, Scope scope) throws IOException {
+  static Optional<String> directory(VersionedFileStore files, String name, Scope scope) throws IOException {
     if (name.isEmpty() || isId(name)) {
       return Optional.empty();
     }
@@ -61,7 +61,7 @@ final class FileNames {
   ///
   /// @param remedy builds the suggested command from the directory
   static void requireNoDirectory(
-      FileStore files, String name, Scope scope, Function<String, Remedy> remedy)
+      VersionedFileStore files, String name, Scope scope, Function<String, Remedy> remedy)
       throws IOException {
     if (!isId(name) && (name.endsWith("/") || !isFile(files, name, scope))) {
       var directory = directory(files, name, scope);
@@ -74,7 +74,7 @@ final class FileNames {
     }
   }
 
-  private static boolean isFile(FileStore files, String name, Scope scope) throws IOException {
+  private static boolean isFile(VersionedFileStore files, String name, Scope scope) throws IOException {
     return files
         .head(path(name))
         .filter(it -> scope != Scope.CURRENT || !it.deleteMarker())
@@ -82,7 +82,7 @@ final class FileNames {
   }
 
   /// Resolves a version that is not a delete marker.
-  static FileVersion file(FileStore files, String name) throws IOException {
+  static FileVersion file(VersionedFileStore files, String name) throws IOException {
     var found = version(files, name);
     if (found.deleteMarker()) {
       throw new ClusterException(
@@ -96,7 +96,7 @@ final class FileNames {
   }
 
   /// A version or delete marker.
-  static FileVersion version(FileStore files, String name) throws IOException {
+  static FileVersion version(VersionedFileStore files, String name) throws IOException {
     if (isId(name)) {
       long id = Long.parseLong(name);
       return files.version(id).orElseThrow(() -> FileVersion.notFound(id));
@@ -111,7 +111,7 @@ final class FileNames {
   }
 
   /// The path that an upload gets. As with `cp`, a directory that exists needs no slash.
-  static String target(FileStore files, Path source, String given) throws IOException {
+  static String target(VersionedFileStore files, Path source, String given) throws IOException {
     var path = path(given);
     var directory = asDirectory(given);
     boolean intoDirectory =

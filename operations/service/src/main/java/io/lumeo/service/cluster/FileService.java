@@ -1,15 +1,15 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.files.ClusterFiles;
-import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.fuse.DirectoryMount;
+import io.lumeo.fuse.FuseMount;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.StopSignal;
@@ -36,7 +36,7 @@ public record FileService(ChosenCluster cluster) {
   ///
   /// @param rewritten the defects that were repaired by rewriting the data
   public record Verified(
-      FileVersion file, List<Flaw> flaws, List<Flaw> rewritten, List<NotMended> notMended) {}
+      FileVersion file, List<FileDefect> flaws, List<FileDefect> rewritten, List<NotMended> notMended) {}
 
   /// A corrupt segment that could not be repaired.
   public record NotMended(long segment, String reason) {}
@@ -50,7 +50,7 @@ public record FileService(ChosenCluster cluster) {
   /// @throws IOException if local I/O fails
   public Status status() throws StorageSystemException, IOException {
     var health = cluster.administration().status();
-    var files = health.stale() ? null : withFiles("count the files", ClusterFiles::totals);
+    var files = health.stale() ? null : withFiles("count the files", ClusterFileStore::totals);
     return new Status(health.health(), health.healthReason(), files);
   }
 
@@ -168,12 +168,12 @@ public record FileService(ChosenCluster cluster) {
           var file = FileNames.file(files, name);
           try (var bar = cluster.context().progress(Activity.STEPS)) {
             var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
-            var mending = files.mend(file, flaws, (done, all) -> bar.report("repairing", done, all));
+            var mending = files.repair(file, flaws, (done, all) -> bar.report("repairing", done, all));
             var notMended =
                 mending.failures().entrySet().stream()
                     .map(it -> new NotMended(it.getKey(), it.getValue()))
                     .toList();
-            return new Verified(file, flaws, mending.gone(), notMended);
+            return new Verified(file, flaws, mending.repaired(), notMended);
           }
         });
   }
@@ -191,7 +191,7 @@ public record FileService(ChosenCluster cluster) {
         files -> {
           stop().arm();
           try (var mount =
-              DirectoryMount.open(files, prefix, directory, readOnly, cluster.context()::warn)) {
+              FuseMount.open(files, prefix, directory, readOnly, cluster.context()::warn)) {
             mounted.accept(prefix);
             serveUntilStopped(mount);
           }
@@ -204,7 +204,7 @@ public record FileService(ChosenCluster cluster) {
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
   public List<DirectoryRule> rules() throws StorageSystemException, IOException {
-    return withFiles("list the rules", ClusterFiles::rules);
+    return withFiles("list the rules", ClusterFileStore::rules);
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.
@@ -213,10 +213,10 @@ public record FileService(ChosenCluster cluster) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public Outcome rule(RuleRequest request) throws StorageSystemException, IOException {
     var outcome = change("file.rule", request.what(), (changes, _) -> changes.rule(request));
-    if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().coding() != null) {
+    if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().erasureCoding() != null) {
       cluster
           .administration()
-          .shortage(rule.redundancy().coding())
+          .shortage(rule.redundancy().erasureCoding())
           .ifPresent(cluster.context()::warn);
     }
     return outcome;
@@ -236,7 +236,7 @@ public record FileService(ChosenCluster cluster) {
         });
   }
 
-  private FileVersion toDownload(FileStore files, String name) throws IOException {
+  private FileVersion toDownload(VersionedFileStore files, String name) throws IOException {
     FileNames.requireNoDirectory(
         files,
         name,
@@ -283,7 +283,7 @@ public record FileService(ChosenCluster cluster) {
     return cluster.administration().withFiles(what, work);
   }
 
-  private void serveUntilStopped(DirectoryMount mount) throws IOException {
+  private void serveUntilStopped(FuseMount mount) throws IOException {
     var watcher =
         Thread.ofVirtual()
             .start(() -> {
@@ -299,7 +299,7 @@ public record FileService(ChosenCluster cluster) {
     }
   }
 
-  private Transfer transfer(FileStore files) {
+  private Transfer transfer(VersionedFileStore files) {
     return new Transfer(files, cluster.context().progress(Activity.STEPS), stop());
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.s3.Buckets;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.s3.BucketManager;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -98,11 +98,11 @@ public record ObjectService(ChosenCluster cluster) {
   public void delete(long id) throws StorageSystemException, IOException {
     change(files -> {
       var file = current(files, id);
-      return files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+      return files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
     });
   }
 
-  private static FileVersion current(FileStore files, long id) throws IOException {
+  private static FileVersion current(VersionedFileStore files, long id) throws IOException {
     return files
         .version(id)
         .filter(file -> file.latest() && !file.deleteMarker())
@@ -119,7 +119,7 @@ public record ObjectService(ChosenCluster cluster) {
     return cluster.administration().withFiles("access the files", work);
   }
 
-  private static Buckets buckets(FileStore files) {
-    return new Buckets(files, InstantSource.system());
+  private static BucketManager buckets(VersionedFileStore files) {
+    return new BucketManager(files, InstantSource.system());
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.protocol.files.RuleEdit;
+import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
 
 /// A request to change or remove the rule of a directory.
 ///
 /// @param anyPrefix whether `directory` may be any prefix of paths
-public record RuleRequest(String directory, boolean anyPrefix, boolean remove, RuleEdit edit) {
+public record RuleRequest(String directory, boolean anyPrefix, boolean remove, DirectoryRuleUpdate edit) {
 
   String prefix() {
     return FileNames.path(directory);

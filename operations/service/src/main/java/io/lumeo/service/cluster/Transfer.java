@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.files.Etags;
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.EtagCalculator;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.StopSignal;
 import java.io.Closeable;
@@ -34,11 +34,11 @@ import java.util.UUID;
 final class Transfer implements AutoCloseable {
   private static final long LEAST_PART_BYTES = 16 << 20;
 
-  private final FileStore files;
+  private final VersionedFileStore files;
   private final ProgressScope bar;
   private final Thread watcher;
 
-  Transfer(FileStore files, ProgressScope bar, StopSignal stop) {
+  Transfer(VersionedFileStore files, ProgressScope bar, StopSignal stop) {
     this.files = files;
     this.bar = bar;
     var worker = Thread.currentThread();
@@ -53,7 +53,7 @@ final class Transfer implements AutoCloseable {
             });
   }
 
-  FileVersion upload(Path source, String path, Map<String, String> metadata, Precondition ifSo)
+  FileVersion upload(Path source, String path, Map<String, String> metadata, FilePrecondition ifSo)
       throws IOException {
     try (var local = new Source(source)) {
       return files.put(path, local.next(Long.MAX_VALUE), local.before.size(), metadata, ifSo);
@@ -63,7 +63,7 @@ final class Transfer implements AutoCloseable {
   /// Resumes the last upload with this path and metadata. An uploaded part is kept only if its MD5
   /// matches the local data.
   FileVersion uploadInParts(
-      Path source, String path, Map<String, String> metadata, Precondition ifSo)
+      Path source, String path, Map<String, String> metadata, FilePrecondition ifSo)
       throws IOException {
     try (var local = new Source(source)) {
       if (!local.before.isRegularFile()) {
@@ -71,15 +71,15 @@ final class Transfer implements AutoCloseable {
             source + " is not a regular file; upload it without --resumable");
       }
       long upload = resume(path, metadata);
-      var stored = new HashMap<Integer, Upload.Part>();
+      var stored = new HashMap<Integer, MultipartUpload.Part>();
       files.parts(upload).forEach(part -> stored.put(part.number(), part));
       long sizeBytes = local.before.size();
       long partBytes =
-          Math.ceilDiv(sizeBytes, LEAST_PART_BYTES * Upload.MAX_PARTS) * LEAST_PART_BYTES;
-      var parts = new ArrayList<Upload.Part>();
+          Math.ceilDiv(sizeBytes, LEAST_PART_BYTES * MultipartUpload.MAX_PARTS) * LEAST_PART_BYTES;
+      var parts = new ArrayList<MultipartUpload.Part>();
       for (long at = 0; at < sizeBytes; at += partBytes) {
         var part = stored.get(parts.size() + 1);
-        if (part == null || !part.etag().equals(Etags.of(local.next(partBytes)))) {
+        if (part == null || !part.etag().equals(EtagCalculator.of(local.next(partBytes)))) {
           local.seek(at);
           part = files.putPart(upload, parts.size() + 1, local.next(partBytes), () -> "");
         }

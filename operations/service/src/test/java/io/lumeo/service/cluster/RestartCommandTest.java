@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.driver.RollingUpgrade.Step;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Timeouts;
 import java.util.List;
@@ -29,6 +29,6 @@ class RestartCommandTest {
   }
 
   private static Step at(String address) {
-    return new Step("d1", Peer.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
+    return new Step("d1", PeerIdentity.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
   }
 }

@@ -4,9 +4,9 @@ import io.lumeo.benchmarks.Console;
 import io.lumeo.benchmarks.Figure;
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.benchmarks.Medians;
-import io.lumeo.cluster.erasure.Engine;
-import io.lumeo.cluster.erasure.ReedSolomon;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.erasure.ErasureEngine;
+import io.lumeo.cluster.erasure.ReedSolomonCodec;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 public final class CodingBenchmark {
   private static final int DATA = 6;
   private static final int PARITY = 3;
-  private static final int UNIT_BYTES = Geometry.STANDARD.blockBytes();
+  private static final int UNIT_BYTES = ExtentGeometry.STANDARD.blockBytes();
   private static final int CALLS = 200;
 
   /// About a second: the second compiler needs that long for the calls into ISA-L.
@@ -33,14 +33,14 @@ public final class CodingBenchmark {
 
   public static List<Figure> run() throws IOException {
     var isaL =
-        Engine.isaL().orElseThrow(() -> new IOException("ISA-L is missing; install libisal2"));
+        ErasureEngine.isaL().orElseThrow(() -> new IOException("ISA-L is missing; install libisal2"));
     var figures = new ArrayList<>(figures("ISA-L", isaL, 10));
-    figures.addAll(figures("Java", Engine.java(), 3));
+    figures.addAll(figures("Java", ErasureEngine.java(), 3));
     return figures;
   }
 
-  private static List<Figure> figures(String name, Engine engine, double aim) {
-    var code = new ReedSolomon(DATA, PARITY, engine);
+  private static List<Figure> figures(String name, ErasureEngine engine, double aim) {
+    var code = new ReedSolomonCodec(DATA, PARITY, engine);
     var fragments = new TreeMap<Integer, MemorySegment>();
     for (int number = 0; number < DATA + PARITY; number++) {
       var bytes = new byte[UNIT_BYTES];
@@ -66,7 +66,7 @@ public final class CodingBenchmark {
 
   private static Figure measure(
       String what,
-      ReedSolomon code,
+      ReedSolomonCodec code,
       SortedMap<Integer, MemorySegment> known,
       SortedMap<Integer, MemorySegment> wanted,
       double aim) {

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.benchmarks.Program;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class LumeoCluster implements VolumeCluster {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofMillis(100);
-  private static final VolumeChange.Options THREE_REPLICAS =
-      new VolumeChange.Options(3, 1, false, null, false);
+  private static final ClusterVolumeChange.Options THREE_REPLICAS =
+      new ClusterVolumeChange.Options(3, 1, false, null, false);
 
   private final Path lumeo;
   private final Path directory;
@@ -65,14 +65,14 @@ final class LumeoCluster implements VolumeCluster {
   @Override
   public void create(String volume, long sizeBytes) throws IOException {
     submit(
-        new VolumeChange.Create(uuid(volume), volume, sizeBytes, THREE_REPLICAS, new TreeSet<>()));
+        new ClusterVolumeChange.Create(uuid(volume), volume, sizeBytes, THREE_REPLICAS, new TreeSet<>()));
   }
 
   @Override
   public void delete(String volume) throws IOException, InterruptedException {
     var ask = new AdminRequest.GetVolumes(List.of(uuid(volume)));
     await("release " + volume, () -> call(ask).volumes().getFirst().gateway() == null);
-    submit(new VolumeChange.Delete(uuid(volume)));
+    submit(new ClusterVolumeChange.Delete(uuid(volume)));
   }
 
   @Override
@@ -89,14 +89,14 @@ final class LumeoCluster implements VolumeCluster {
 
   @Override
   public Duration snapshot(String volume, String snapshot) throws IOException {
-    var one = new VolumeChange.SnapshotOf(uuid(volume), uuid(snapshot), snapshot, new TreeSet<>());
-    return submit(new VolumeChange.Snapshot(List.of(one)));
+    var one = new ClusterVolumeChange.SnapshotSpec(uuid(volume), uuid(snapshot), snapshot, new TreeSet<>());
+    return submit(new ClusterVolumeChange.Snapshot(List.of(one)));
   }
 
   @Override
   public Duration clone(String volume, String snapshot, String clone) throws IOException {
     return submit(
-        new VolumeChange.Clone(uuid(snapshot), uuid(clone), clone, null, new TreeSet<>()));
+        new ClusterVolumeChange.Clone(uuid(snapshot), uuid(clone), clone, null, new TreeSet<>()));
   }
 
   @Override
@@ -123,8 +123,8 @@ final class LumeoCluster implements VolumeCluster {
   public long fullestDatanode() throws IOException {
     return pid(
         status().datanodes().stream()
-            .filter(ClusterStatus.Datanode::up)
-            .max(Comparator.comparingInt(ClusterStatus.Datanode::extents))
+            .filter(ClusterStatus.DatanodeInfo::up)
+            .max(Comparator.comparingInt(ClusterStatus.DatanodeInfo::extents))
             .orElseThrow()
             .status()
             .node());
@@ -137,7 +137,7 @@ final class LumeoCluster implements VolumeCluster {
         "repair",
         () -> {
           var status = status();
-          return !status.datanodes().stream().allMatch(ClusterStatus.Datanode::up)
+          return !status.datanodes().stream().allMatch(ClusterStatus.DatanodeInfo::up)
               && status.healing().degraded() == 0;
         });
   }
@@ -166,14 +166,14 @@ final class LumeoCluster implements VolumeCluster {
     }
   }
 
-  private Duration submit(VolumeChange change) throws IOException {
+  private Duration submit(ClusterVolumeChange change) throws IOException {
     long began = System.nanoTime();
     call(new AdminRequest.Submit(UUID.randomUUID().toString(), change));
     return Duration.ofNanos(System.nanoTime() - began);
   }
 
   private ClusterStatus status() throws IOException {
-    return call(new AdminRequest.Status(false));
+    return call(new AdminRequest.GetStatus(false));
   }
 
   private <R extends Record> R call(AdminRequest<R> request) throws IOException {

@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.benchmarks.Console;
 import io.lumeo.benchmarks.Workers;
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +21,7 @@ final class LumeoFiles implements FileCluster {
   private static final int FILLERS = 256;
 
   private final LumeoCluster cluster;
-  private @Nullable ClusterFiles files;
+  private @Nullable ClusterFileStore files;
 
   LumeoFiles(Path root, Path directory) {
     cluster = new LumeoCluster(root.resolve("bin/lumeo"), directory);
@@ -35,12 +35,12 @@ final class LumeoFiles implements FileCluster {
   @Override
   public void start() throws IOException, InterruptedException {
     cluster.start();
-    files = ClusterFiles.open(cluster.admin());
+    files = ClusterFileStore.open(cluster.admin());
   }
 
   @Override
   public void upload(String path, InputStream body, long sizeBytes) throws IOException {
-    files().put(path, body, sizeBytes, Map.of(), new Precondition.None());
+    files().put(path, body, sizeBytes, Map.of(), new FilePrecondition.None());
   }
 
   /// Each upload has waited for them.
@@ -89,7 +89,7 @@ final class LumeoFiles implements FileCluster {
     cluster.close();
   }
 
-  private ClusterFiles files() {
+  private ClusterFileStore files() {
     return requireNonNull(files);
   }
 }

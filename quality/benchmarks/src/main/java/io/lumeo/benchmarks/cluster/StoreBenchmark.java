@@ -4,8 +4,8 @@ import io.lumeo.benchmarks.Figure;
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.benchmarks.Medians;
 import io.lumeo.block.FileDevice;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.store.LoggedStore;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.store.JournaledExtentStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -25,7 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /// A datanode's store beside a raw file with `fdatasync`, in one process and in turns.
 public final class StoreBenchmark {
-  private static final Geometry GEOMETRY = Geometry.STANDARD;
+  private static final ExtentGeometry GEOMETRY = ExtentGeometry.STANDARD;
   private static final int WRITERS = 16;
   private static final int MIB = 1 << 20;
 
@@ -68,7 +68,7 @@ public final class StoreBenchmark {
   public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
     var directory = Files.createDirectories(scratch.resolve("store"));
     long sizeBytes = WRITERS * GEOMETRY.extentBytes();
-    try (var store = new Store(LoggedStore.open(directory, 4 * sizeBytes, GEOMETRY));
+    try (var store = new Store(JournaledExtentStore.open(directory, 4 * sizeBytes, GEOMETRY));
         var raw = new Raw(FileDevice.create(scratch.resolve("store.raw"), sizeBytes))) {
       return new StoreBenchmark(store, raw).figures();
     }
@@ -158,12 +158,12 @@ public final class StoreBenchmark {
   }
 
   private static final class Store implements Subject {
-    private final LoggedStore store;
+    private final JournaledExtentStore store;
 
     /// The pid of the first writer's extent.
     private long first = 1;
 
-    Store(LoggedStore store) {
+    Store(JournaledExtentStore store) {
       this.store = store;
     }
 

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.backup.Directories;
+import io.lumeo.cluster.backup.BackupDirectories;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Nightly;
@@ -63,8 +63,8 @@ class ClusterBackupInABucketIT {
       cluster.stop("master-1");
       cluster.stop("datanode-1");
       assertThat(lumeo(restoreMaster).stderr()).contains("existing state");
-      Directories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
-      Directories.delete(cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
+      BackupDirectories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
+      BackupDirectories.delete(cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");
       ok(restoreMaster);
       cluster.start("master-1");

@@ -1,9 +1,9 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.compatibility.HostNetwork;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.server.WholeCommand;
@@ -46,11 +46,11 @@ class ClusterInChromiumIT {
               cluster.directory())
           .expectSuccess();
       try (var admin = AdminClient.open(cluster.credentials());
-          var files = ClusterFiles.open(admin)) {
+          var files = ClusterFileStore.open(admin)) {
         var notes =
             files.put("example.org/notes 1.txt", new ByteArrayInputStream(new byte[] {'h', 'i'}));
         for (int i = 100; i <= 200; i++) {
-          files.copy(notes.id(), "example.org/logs/" + i, null, Precondition.NONE);
+          files.copy(notes.id(), "example.org/logs/" + i, null, FilePrecondition.NONE);
         }
       }
       cluster.stop("datanode-3");

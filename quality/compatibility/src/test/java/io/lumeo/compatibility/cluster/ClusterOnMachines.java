@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -44,9 +44,9 @@ final class ClusterOnMachines implements AutoCloseable {
 
   void start(Path dir) throws IOException {
     var shape =
-        new LocalCluster.Shape(
+        new LocalCluster.ClusterTopology(
             3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
-    var layout = LocalCluster.create(new ClusterDirectory(dir), shape);
+    var layout = LocalCluster.create(new ClusterAdminDirectory(dir), shape);
     if (ELECTION_MILLIS != null) {
       for (var master : nodes("master")) {
         var file = dir.resolve("configs/%s.json".formatted(master));
@@ -91,7 +91,7 @@ final class ClusterOnMachines implements AutoCloseable {
 
   ClusterStatus status() throws IOException {
     return admin()
-        .call(new AdminRequest.Status(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+        .call(new AdminRequest.GetStatus(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   void start(String node) {
@@ -104,7 +104,7 @@ final class ClusterOnMachines implements AutoCloseable {
     start(node);
   }
 
-  ClusterDirectory directory() {
+  ClusterAdminDirectory directory() {
     return processes.layout().directory();
   }
 
@@ -127,7 +127,7 @@ final class ClusterOnMachines implements AutoCloseable {
     awaitThat(() -> {
       var status = status();
       assertThat(status.masters().silent()).as("silent masters").isEmpty();
-      assertThat(status.gateways()).hasSize(2).allMatch(ClusterStatus.Gateway::up, "up");
+      assertThat(status.gateways()).hasSize(2).allMatch(ClusterStatus.GatewayInfo::up, "up");
       assertThat(status.datanodes())
           .hasSize(4)
           .allMatch(node -> node.up() && node.space().failedBytes() == 0, "up, with its disk");

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.server.WholeCommand;
@@ -32,8 +32,8 @@ class ClusterProcessesIT {
 
   @Test
   void nodesHaveNamesRotateTheirLogsAreReadByPrometheusAndStopCleanly() throws IOException {
-    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterDirectory(directory), shape);
+    var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterAdminDirectory(directory), shape);
     var file = directory.resolve("configs/datanode-1.json");
     Files.writeString(
         file,

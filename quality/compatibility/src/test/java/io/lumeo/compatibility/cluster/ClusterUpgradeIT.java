@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.Document;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
@@ -57,7 +57,7 @@ class ClusterUpgradeIT {
   void noCallOnVolumesFilesOrBucketsFails() throws Exception {
     try (var up = start()) {
       try (var client = clientOfAVolume(up);
-          var admin = AdminClient.open(new ClusterDirectory(cluster()).credentials());
+          var admin = AdminClient.open(new ClusterAdminDirectory(cluster()).credentials());
           var files = new FileLoad(admin, new Random(1))) {
         var s3 = clientOfABucket();
         s3.step();
@@ -97,7 +97,7 @@ class ClusterUpgradeIT {
 
   private PatientS3Client clientOfABucket() throws IOException {
     var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
-    var endpoint = LocalCluster.open(new ClusterDirectory(cluster())).s3Urls().getFirst();
+    var endpoint = LocalCluster.open(new ClusterAdminDirectory(cluster())).s3Urls().getFirst();
     return new PatientS3Client(endpoint + "/bucket", key, directory);
   }
 
@@ -109,7 +109,7 @@ class ClusterUpgradeIT {
   }
 
   private List<RollingUpgrade.Step> restartAll() throws StorageSystemException {
-    var upgrade = Upgrades.of(new ClusterDirectory(cluster()), this::stop);
+    var upgrade = Upgrades.of(new ClusterAdminDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);
     return plan;

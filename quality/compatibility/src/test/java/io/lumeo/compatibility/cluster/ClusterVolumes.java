@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.compatibility.ServedVolumes;
@@ -35,9 +35,9 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   /// Makes such a cluster, and starts nothing.
   static LocalCluster layOut(Path directory, int masters, int datanodes) throws IOException {
-    var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var shape = new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
     var place =
-        LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape).directory();
+        LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape).directory();
     for (int number = 1; masters > 1 && number <= masters; number++) {
       var file = place.path().resolve("configs/master-%d.json".formatted(number));
       var key = "{\"election_timeout\": %d,".formatted(ELECTION_MILLIS);
@@ -54,7 +54,7 @@ abstract class ClusterVolumes implements ServedVolumes {
   }
 
   ClusterStatus status() throws IOException {
-    return call(new AdminRequest.Status(false));
+    return call(new AdminRequest.GetStatus(false));
   }
 
   String leader() {
@@ -74,25 +74,25 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public void createVolume(String name, long sizeBytes) throws IOException {
-    var options = new VolumeChange.Options(REPLICAS, 1, false, null, false);
-    submit(new VolumeChange.Create(newUuid(), name, sizeBytes, options, new TreeSet<>()));
+    var options = new ClusterVolumeChange.Options(REPLICAS, 1, false, null, false);
+    submit(new ClusterVolumeChange.Create(newUuid(), name, sizeBytes, options, new TreeSet<>()));
   }
 
   @Override
   public void createSnapshot(String name, String origin) throws IOException {
     var snapshot =
-        new VolumeChange.SnapshotOf(info(origin).uuid(), newUuid(), name, new TreeSet<>());
-    submit(new VolumeChange.Snapshot(List.of(snapshot)));
+        new ClusterVolumeChange.SnapshotSpec(info(origin).uuid(), newUuid(), name, new TreeSet<>());
+    submit(new ClusterVolumeChange.Snapshot(List.of(snapshot)));
   }
 
   @Override
   public void createClone(String name, String snapshot) throws IOException {
-    submit(new VolumeChange.Clone(info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
+    submit(new ClusterVolumeChange.Clone(info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
   }
 
   /// A snapshot is refused if a busy machine takes too long to flush, and a gateway gives a lease
   /// back a moment after its client has gone.
-  void submit(VolumeChange change) {
+  void submit(ClusterVolumeChange change) {
     var request = new AdminRequest.Submit(newUuid(), change);
     var passing = List.of(ClusterException.Code.REFUSED, ClusterException.Code.BUSY);
     await()
@@ -103,7 +103,7 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public int blockBytes() {
-    return Geometry.STANDARD.blockBytes();
+    return ExtentGeometry.STANDARD.blockBytes();
   }
 
   /// As the datanodes tell it. The masters' figure follows later.
@@ -124,7 +124,7 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public long exclusiveBytes(String volume) throws IOException {
-    call(new AdminRequest.Scan());
+    call(new AdminRequest.ScanSpace());
     return info(volume).uniqueBytes() / REPLICAS;
   }
 

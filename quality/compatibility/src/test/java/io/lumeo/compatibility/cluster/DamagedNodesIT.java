@@ -8,7 +8,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.testing.InMemory;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("datanode")
 @Tag("node")
 class DamagedNodesIT {
-  private static final long EXTENT = Geometry.STANDARD.extentBytes();
+  private static final long EXTENT = ExtentGeometry.STANDARD.extentBytes();
   private static final int BYTES = 256 << 10;
   private static final String DATANODE = "datanode-1";
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.compatibility.cluster.FailureTimes.Step;
@@ -49,7 +49,7 @@ class FailureTimesIT {
   /// Each time that is read from a status is late by up to this.
   private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
 
-  private static final long EXTENT_BYTES = Geometry.STANDARD.extentBytes();
+  private static final long EXTENT_BYTES = ExtentGeometry.STANDARD.extentBytes();
   private static final long FULL_BYTES = 1L << 30;
   private static final int BLOCK_BYTES = 4096;
 
@@ -134,13 +134,13 @@ class FailureTimesIT {
     assertThat(holdersOfTheOpenExtent()).contains(victim);
     var slots = slots(full);
     assertThat(slots).allMatch(slot -> holders(slot).contains(victim), "on " + victim);
-    var pids = slots.stream().map(Slot::pid).toList();
+    var pids = slots.stream().map(ExtentSlot::pid).toList();
 
     long killed = kill(List.of(victim));
     writeToTheOpenExtent();
     times.note(Step.DATANODE_KILLED_WRITE, killed);
     awaitStep(
-        Step.DATANODE_KILLED_SUSPECTED, killed, () -> cluster.status().vitals(victim).isEmpty());
+        Step.DATANODE_KILLED_SUSPECTED, killed, () -> cluster.status().datanodeStats(victim).isEmpty());
     awaitStep(Step.DATANODE_KILLED_DOWN, killed, () -> !datanode(victim).up());
     awaitStep(Step.DATANODE_KILLED_COPYING, killed, () -> hasCopiedFrom(pids));
     awaitStep(Step.DATANODE_KILLED_WHOLE, killed, () -> cluster.status().healing().degraded() == 0);
@@ -186,11 +186,11 @@ class FailureTimesIT {
     long started = System.nanoTime();
     victims.forEach(cluster::start);
     var snapshot = UUID.randomUUID().toString();
-    var of = new VolumeChange.SnapshotOf(sparse, snapshot, snapshot, new TreeSet<>());
+    var of = new ClusterVolumeChange.SnapshotSpec(sparse, snapshot, snapshot, new TreeSet<>());
     writeToANewExtent();
-    submit(new VolumeChange.Snapshot(List.of(of)));
+    submit(new ClusterVolumeChange.Snapshot(List.of(of)));
     times.note(Step.MAJORITY_STARTED_ALL_WORKS, started);
-    submit(new VolumeChange.Delete(snapshot));
+    submit(new ClusterVolumeChange.Delete(snapshot));
     cluster.awaitWhole();
   }
 
@@ -282,7 +282,7 @@ class FailureTimesIT {
     var own =
         cluster
             .admin()
-            .call(cluster.endpoint(master), new AdminRequest.Status(true), Duration.ofSeconds(2))
+            .call(cluster.endpoint(master), new AdminRequest.GetStatus(true), Duration.ofSeconds(2))
             .masters();
     return own.leader() != null && own.appliedIndex() >= appliedIndex;
   }
@@ -308,28 +308,28 @@ class FailureTimesIT {
     return cluster.status().masters().self();
   }
 
-  private ClusterStatus.Datanode datanode(String name) throws IOException {
+  private ClusterStatus.DatanodeInfo datanode(String name) throws IOException {
     return cluster.status().datanodes().stream()
         .filter(datanode -> datanode.status().node().equals(name))
         .findFirst()
         .orElseThrow();
   }
 
-  private List<Slot> slots(String volume) throws IOException {
+  private List<ExtentSlot> slots(String volume) throws IOException {
     var list = new AdminRequest.ListExtents(volume, 0, volume.equals(full) ? 4 : extent + 1);
     return cluster.admin().call(list).extents().stream().map(each -> each.slot()).toList();
   }
 
-  private static List<String> holders(Slot slot) {
+  private static List<String> holders(ExtentSlot slot) {
     return slot.current().stream().map(replica -> replica.node()).toList();
   }
 
   private void create(String volume, long sizeBytes) {
-    var options = new VolumeChange.Options(3, 1, false, null, false);
-    submit(new VolumeChange.Create(volume, volume, sizeBytes, options, new TreeSet<>()));
+    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
+    submit(new ClusterVolumeChange.Create(volume, volume, sizeBytes, options, new TreeSet<>()));
   }
 
-  private void submit(VolumeChange change) {
+  private void submit(ClusterVolumeChange change) {
     var request = new AdminRequest.Submit(UUID.randomUUID().toString(), change);
     cluster.awaitThat(() -> cluster.admin().call(request));
   }

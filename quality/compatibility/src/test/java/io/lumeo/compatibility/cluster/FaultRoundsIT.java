@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.InMemory;
@@ -150,7 +150,7 @@ class FaultRoundsIT {
     if (upgraded.containsAll(cluster.nodes())) {
       upgraded.clear();
     }
-    var byRole = new EnumMap<Peer.Role, RollingUpgrade.Step>(Peer.Role.class);
+    var byRole = new EnumMap<PeerIdentity.Role, RollingUpgrade.Step>(PeerIdentity.Role.class);
     for (var step : planOf(upgrade)) {
       if (!upgraded.contains(step.node())) {
         byRole.put(step.role(), step);
@@ -215,7 +215,7 @@ class FaultRoundsIT {
       case 1 ->
           cluster.status().gateways().stream()
               .filter(gateway -> gateway.volumes() > 0)
-              .map(ClusterStatus.Gateway::node)
+              .map(ClusterStatus.GatewayInfo::node)
               .toList();
       default -> List.of(cluster.status().masters().self());
     };
@@ -254,19 +254,19 @@ class FaultRoundsIT {
         () -> assertThat(written.getAsBoolean()).as("durable writes " + when).isTrue());
   }
 
-  private static List<Slot> slots(String uuid, ClusterOnMachines cluster) throws IOException {
+  private static List<ExtentSlot> slots(String uuid, ClusterOnMachines cluster) throws IOException {
     var list = new AdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS);
     return cluster.admin().call(list).extents().stream().map(extent -> extent.slot()).toList();
   }
 
-  private static Stream<String> holders(Slot slot) {
+  private static Stream<String> holders(ExtentSlot slot) {
     return slot.current().stream().map(replica -> replica.node());
   }
 
   private void createVolume(ClusterOnMachines cluster) {
-    var options = new VolumeChange.Options(3, 1, false, null, false);
-    long size = RegisterClients.EXTENTS * Geometry.STANDARD.extentBytes();
-    var create = submit(new VolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));
+    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
+    long size = RegisterClients.EXTENTS * ExtentGeometry.STANDARD.extentBytes();
+    var create = submit(new ClusterVolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));
     cluster.awaitThat(() -> cluster.admin().call(create));
   }
 
@@ -276,17 +276,17 @@ class FaultRoundsIT {
   /// @return whether all could be read; a fault may be in the way
   private boolean checkSnapshot(ClusterOnMachines cluster, RegisterClients clients) {
     var uuid = UUID.randomUUID().toString();
-    var of = new VolumeChange.SnapshotOf(volume, uuid, "at-" + uuid, new TreeSet<>());
+    var of = new ClusterVolumeChange.SnapshotSpec(volume, uuid, "at-" + uuid, new TreeSet<>());
     long before = history.now();
     try {
-      cluster.admin().call(submit(new VolumeChange.Snapshot(List.of(of))));
+      cluster.admin().call(submit(new ClusterVolumeChange.Snapshot(List.of(of))));
       long after = history.now();
       try {
         for (var slot : slots(uuid, cluster)) {
           readReplicas(cluster, clients, slot, before, after);
         }
       } finally {
-        cluster.admin().call(submit(new VolumeChange.Delete(uuid)));
+        cluster.admin().call(submit(new ClusterVolumeChange.Delete(uuid)));
       }
       return true;
     } catch (IOException _) {
@@ -295,11 +295,11 @@ class FaultRoundsIT {
   }
 
   private static void readReplicas(
-      ClusterOnMachines cluster, RegisterClients clients, Slot slot, long before, long after)
+      ClusterOnMachines cluster, RegisterClients clients, ExtentSlot slot, long before, long after)
       throws IOException {
     for (var replica : slot.current()) {
       for (int block : clients.blocksIn(slot.index())) {
-        long offset = clients.offset(block) % Geometry.STANDARD.extentBytes();
+        long offset = clients.offset(block) % ExtentGeometry.STANDARD.extentBytes();
         var read =
             new DatanodeRequest.Read(
                 slot.pid(),
@@ -313,7 +313,7 @@ class FaultRoundsIT {
     }
   }
 
-  private static AdminRequest.Submit submit(VolumeChange change) {
+  private static AdminRequest.Submit submit(ClusterVolumeChange change) {
     return new AdminRequest.Submit(UUID.randomUUID().toString(), change);
   }
 

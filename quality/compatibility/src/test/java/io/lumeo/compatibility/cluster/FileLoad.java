@@ -3,15 +3,15 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.files.ClusterFiles;
-import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.cluster.protocol.status.CodingStatus;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,12 +33,12 @@ final class FileLoad implements AutoCloseable {
   private static final int STEPS_PER_COLLECTION = 15;
   private static final List<DirectoryRule> RULES =
       List.of(
-          new DirectoryRule("plain/", KEEP, KEEP, Redundancy.DEFAULT),
+          new DirectoryRule("plain/", KEEP, KEEP, RedundancyPolicy.DEFAULT),
           new DirectoryRule(
               "coded/",
               KEEP,
               KEEP,
-              new Redundancy(3, new Redundancy.Coding(2, 1, Duration.ZERO, 0))));
+              new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ZERO, 0))));
 
   private final AdminClient admin;
   private final List<Client> clients = new ArrayList<>();
@@ -75,9 +75,9 @@ final class FileLoad implements AutoCloseable {
       for (int at = 0; at < clients.size(); at++) {
         assertThat(clients.get(at).stored).as("files stored").hasValueGreaterThan(before.get(at));
       }
-      assertThat(admin.call(new FileRequest.GetCoding()).codes())
+      assertThat(admin.call(new FileRequest.GetErasureCodingStatus()).codes())
           .as("coded segments")
-          .extracting(CodingStatus.Code::segments)
+          .extracting(ErasureCodingStatus.SchemeUsage::segments)
           .anyMatch(segments -> segments > 0);
     });
   }
@@ -99,7 +99,7 @@ final class FileLoad implements AutoCloseable {
         var versions = FileQuery.of(FileQuery.Scope.VERSIONS, client.directory, "");
         assertThat(files.list(versions).files()).as("versions that have not expired").isEmpty();
       }
-      assertThat(admin.call(new FileRequest.GetCoding()).codes())
+      assertThat(admin.call(new FileRequest.GetErasureCodingStatus()).codes())
           .as("stripes that are not collected")
           .allMatch(code -> code.segments() == 0);
     });
@@ -148,7 +148,7 @@ final class FileLoad implements AutoCloseable {
 
   private final class Client {
     final String directory;
-    final ClusterFiles files;
+    final ClusterFileStore files;
     final List<FileRegister> registers;
     final Thread thread;
     final AtomicLong stored = new AtomicLong();
@@ -157,7 +157,7 @@ final class FileLoad implements AutoCloseable {
     Client(String directory, Random random) throws IOException {
       this.random = random;
       this.directory = directory;
-      files = ClusterFiles.open(admin);
+      files = ClusterFileStore.open(admin);
       registers =
           IntStream.range(0, PATHS)
               .mapToObj(at -> new FileRegister(files, directory + at))
@@ -171,7 +171,7 @@ final class FileLoad implements AutoCloseable {
 
     void collect() throws IOException {
       files.collect((_, _) -> {});
-      admin.call(new FileRequest.SealForCoding());
+      admin.call(new FileRequest.SealForEncoding());
     }
 
     /// A wrong file is not looked at again until it is right.
@@ -179,7 +179,7 @@ final class FileLoad implements AutoCloseable {
       try {
         var file = register.read();
         if (file.isPresent()) {
-          assertThat(files.verify(file.get(), _ -> {})).noneMatch(Flaw::damaged);
+          assertThat(files.verify(file.get(), _ -> {})).noneMatch(FileDefect::damaged);
         }
       } catch (AssertionError wrong) {
         bugs.add(wrong);

@@ -2,10 +2,10 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,14 +23,14 @@ final class FileRegister {
 
   private static final String VALUE = "value";
 
-  private final FileStore files;
+  private final VersionedFileStore files;
   private final String path;
   private long acknowledged = ABSENT;
 
   /// Each may take effect once, at any later time.
   private final List<Long> unanswered = new ArrayList<>();
 
-  FileRegister(FileStore files, String path) {
+  FileRegister(VersionedFileStore files, String path) {
     this.files = files;
     this.path = path;
   }
@@ -40,13 +40,13 @@ final class FileRegister {
     var bytes = content(value);
     var metadata = Map.of(VALUE, Long.toString(value));
     unanswered.add(value);
-    files.put(path, new ByteArrayInputStream(bytes), bytes.length, metadata, Precondition.NONE);
+    files.put(path, new ByteArrayInputStream(bytes), bytes.length, metadata, FilePrecondition.NONE);
     acknowledged = unanswered.removeLast();
   }
 
   void delete() throws IOException {
     unanswered.add(ABSENT);
-    files.delete(path, Precondition.NONE);
+    files.delete(path, FilePrecondition.NONE);
     acknowledged = unanswered.removeLast();
   }
 

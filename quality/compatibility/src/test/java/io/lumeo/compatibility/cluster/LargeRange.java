@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
 import io.lumeo.block.ZeroMode;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 final class LargeRange {
   static final int PROBES = 6;
 
-  private static final int BYTES = 2 * Geometry.STANDARD.blockBytes();
+  private static final int BYTES = 2 * ExtentGeometry.STANDARD.blockBytes();
 
   private final History history;
   private final int firstProbe;
@@ -42,7 +42,7 @@ final class LargeRange {
   LargeRange(History history, int firstProbe, int extent) {
     this.history = history;
     this.firstProbe = firstProbe;
-    this.start = extent * Geometry.STANDARD.extentBytes() - BYTES / 2;
+    this.start = extent * ExtentGeometry.STANDARD.extentBytes() - BYTES / 2;
   }
 
   /// Where a probe lies in the volume: they are spread from the first 4 KiB to the last.

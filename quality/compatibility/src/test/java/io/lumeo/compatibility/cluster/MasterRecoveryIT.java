@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.cluster.backup.Directories;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.nbd.client.NbdClient;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("node")
 class MasterRecoveryIT {
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
-  private static final long EXTENT = Geometry.STANDARD.extentBytes();
+  private static final long EXTENT = ExtentGeometry.STANDARD.extentBytes();
   private static final byte[] BLOCK = Contents.random(new Random(39), 4096);
 
   @TempDir Path directory;
@@ -56,7 +56,7 @@ class MasterRecoveryIT {
           .expectSuccess();
       cluster.kill(MASTERS);
       for (var master : MASTERS) {
-        Directories.delete(directory(master));
+        BackupDirectories.delete(directory(master));
         Files.move(directory.resolve(master), directory(master));
       }
 
@@ -92,7 +92,7 @@ class MasterRecoveryIT {
       var lost = MASTERS.subList(0, 2);
       cluster.kill(lost);
       for (var master : lost) {
-        Directories.delete(directory(master));
+        BackupDirectories.delete(directory(master));
       }
       await().until(() -> cluster.run("cluster", "status").stdout().contains("export-master"));
 

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.server.WholeCommand;
@@ -81,7 +81,7 @@ class MastersComeAndGoIT {
             .formatted(address, ServedCluster.ELECTION_MILLIS);
     var node =
         NodeConfiguration.read(
-            Files.writeString(directory.resolve("4.yaml"), text), Peer.Role.MASTER);
+            Files.writeString(directory.resolve("4.yaml"), text), PeerIdentity.Role.MASTER);
     var first = cluster.nodes().layout().node("master-1").certificates();
     CertificateAuthority.load(first).enroll(node.peer(), node.certificates());
     cluster.nodes().start(node);
@@ -89,7 +89,7 @@ class MastersComeAndGoIT {
   }
 
   private static List<String> members(ServedCluster cluster) throws IOException {
-    return cluster.status().masters().members().stream().map(ReplicatedLog.Member::node).toList();
+    return cluster.status().masters().members().stream().map(ReplicatedLog.RaftMember::node).toList();
   }
 
   /// Returns how many blocks it has written.
@@ -107,7 +107,7 @@ class MastersComeAndGoIT {
 
   /// In four extents by turns.
   private static long offset(int number) {
-    return number % 4 * Geometry.STANDARD.extentBytes() + (long) (number / 4) * BYTES;
+    return number % 4 * ExtentGeometry.STANDARD.extentBytes() + (long) (number / 4) * BYTES;
   }
 
   private static byte[] block(int number) {

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FileQuery;
@@ -71,7 +71,7 @@ class MountedFilesIT {
     var scratch = Files.createDirectory(directory.resolve("scratch"));
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
         var admin = AdminClient.open(cluster.credentials());
-        var files = ClusterFiles.open(admin)) {
+        var files = ClusterFileStore.open(admin)) {
       files.put("implied/by/a/file", InputStream.nullInputStream());
       Tool.named("cp").run("-r", cluster.credentials(), scratch.resolve("admin")).expectSuccess();
 

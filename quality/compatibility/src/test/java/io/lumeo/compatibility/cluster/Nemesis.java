@@ -95,7 +95,7 @@ final class Nemesis {
           ? status.masters().self()
           : status.gateways().stream()
               .filter(gateway -> gateway.volumes() > 0)
-              .map(ClusterStatus.Gateway::node)
+              .map(ClusterStatus.GatewayInfo::node)
               .findFirst()
               .orElse(any);
     } catch (IOException _) {

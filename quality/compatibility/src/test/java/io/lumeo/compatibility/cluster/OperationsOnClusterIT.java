@@ -161,7 +161,7 @@ class OperationsOnClusterIT extends OperationsSuite {
     @Override
     public void addDiskSpace(long bytes) throws IOException {
       var node = cluster.layout().node("datanode-1");
-      var role = (NodeConfiguration.DatanodeRole) node.role();
+      var role = (NodeConfiguration.DatanodeConfig) node.role();
       var disk = role.disks().getFirst();
       var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
       cluster.stop(node.id());

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.compatibility.Relay;
 import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.testing.Timeouts;
@@ -107,7 +107,7 @@ final class Outages implements AfterAllCallback {
       awaitEndOfOutage();
       processes.assertAllRun();
       for (var volume : call(new AdminRequest.ListVolumes(null, 100, false)).volumes()) {
-        submit(new VolumeChange.Delete(volume.uuid()));
+        submit(new ClusterVolumeChange.Delete(volume.uuid()));
       }
     }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -59,8 +59,8 @@ final class ProcessCluster implements AutoCloseable {
   /// Makes one on a loopback address of its own, and returns when it is ready.
   static ProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
-    var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
-    return start(LocalCluster.create(new ClusterDirectory(directory), shape), _ -> List.of());
+    var shape = new LocalCluster.ClusterTopology(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    return start(LocalCluster.create(new ClusterAdminDirectory(directory), shape), _ -> List.of());
   }
 
   /// Starts one that was made, and perhaps edited, before.
@@ -163,16 +163,16 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   String leader() throws IOException {
-    return call(new AdminRequest.Status(false)).masters().self();
+    return call(new AdminRequest.GetStatus(false)).masters().self();
   }
 
   /// Makes a thin volume, and returns its uuid.
   String createVolume(String name, long sizeBytes, int replicas) throws IOException {
     var uuid = UUID.randomUUID().toString();
-    var options = new VolumeChange.Options(replicas, 1, false, null, false);
+    var options = new ClusterVolumeChange.Options(replicas, 1, false, null, false);
     call(
         new AdminRequest.Submit(
-            uuid, new VolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
+            uuid, new ClusterVolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
     return uuid;
   }
 

@@ -9,7 +9,7 @@ import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
 import com.sun.net.httpserver.HttpServer;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.WebProgram;
 import io.lumeo.testing.InMemory;
@@ -206,7 +206,7 @@ class PrometheusWatchesAClusterIT {
         given(PROMETHEUS)
             .replace("15s", "1s")
             .replace("localhost:9093", alertmanager.address().getAuthority());
-    for (var role : List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY)) {
+    for (var role : List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY)) {
       var targets =
           cluster.layout().nodes().stream()
               .filter(node -> node.peer().role() == role)

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -91,7 +91,7 @@ final class RegisterClients implements AutoCloseable {
   /// The blocks of the history that lie in an extent.
   int[] blocksIn(int extent) {
     return IntStream.range(0, SMALL_BLOCKS + probes())
-        .filter(block -> offset(block) / Geometry.STANDARD.extentBytes() == extent)
+        .filter(block -> offset(block) / ExtentGeometry.STANDARD.extentBytes() == extent)
         .toArray();
   }
 
@@ -102,7 +102,7 @@ final class RegisterClients implements AutoCloseable {
       return rangeOf(block).offset(block);
     }
     int place = block / EXTENTS;
-    return block % EXTENTS * Geometry.STANDARD.extentBytes()
+    return block % EXTENTS * ExtentGeometry.STANDARD.extentBytes()
         + (1 + place % 4) * (1L << 20)
         + place / 4 * (long) BLOCK_BYTES;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.WholeCommand;
@@ -29,8 +29,8 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
 
   public static S3Cluster start(Path directory) throws IOException {
     var address = LocalCluster.randomLoopback();
-    var own = new ClusterDirectory(directory.resolve("c"));
-    LocalCluster.create(own, new LocalCluster.Shape(1, 1, 2, address)).withS3();
+    var own = new ClusterAdminDirectory(directory.resolve("c"));
+    LocalCluster.create(own, new LocalCluster.ClusterTopology(1, 1, 2, address)).withS3();
     var certificate = directory.resolve("s3.pem");
     var key = directory.resolve("s3.key");
     Tool.of(

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.node.Interceptor;
+import io.lumeo.cluster.node.RequestInterceptor;
 import io.lumeo.server.WholeCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,10 +22,10 @@ final class ServedCluster extends ClusterVolumes {
   }
 
   static ServedCluster in(Path directory, int masters) throws IOException {
-    return in(directory, masters, REPLICAS, Interceptor.NONE);
+    return in(directory, masters, REPLICAS, RequestInterceptor.NONE);
   }
 
-  static ServedCluster in(Path directory, int masters, int datanodes, Interceptor interceptor)
+  static ServedCluster in(Path directory, int masters, int datanodes, RequestInterceptor interceptor)
       throws IOException {
     return new ServedCluster(
         InProcessCluster.start(layOut(directory, masters, datanodes), interceptor));

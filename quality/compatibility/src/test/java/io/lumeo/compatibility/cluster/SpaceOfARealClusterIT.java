@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
@@ -52,8 +52,8 @@ class SpaceOfARealClusterIT {
   }
 
   private static final class Real implements SpaceExample.Cluster, Closeable {
-    private final Map<String, DatanodeRequest.Provision> withheld = new ConcurrentHashMap<>();
-    private final Map<String, Consumer<DatanodeRequest.Provision>> deliveries =
+    private final Map<String, DatanodeRequest.SetProvisioning> withheld = new ConcurrentHashMap<>();
+    private final Map<String, Consumer<DatanodeRequest.SetProvisioning>> deliveries =
         new ConcurrentHashMap<>();
     private final ServedCluster cluster;
 
@@ -65,8 +65,8 @@ class SpaceOfARealClusterIT {
       nodes.awaitReady();
     }
 
-    private Service withholding(String node, EventLoop loop, Service service) {
-      var late = new Peer(Peer.Role.MASTER, "late");
+    private RpcHandler withholding(String node, EventLoop loop, RpcHandler service) {
+      var late = new PeerIdentity(PeerIdentity.Role.MASTER, "late");
       deliveries.put(
           node,
           command ->
@@ -74,10 +74,10 @@ class SpaceOfARealClusterIT {
                   .thenComposeAsync(it -> service.handle(late, it), loop)
                   .join());
       return (from, request) -> {
-        if (request instanceof DatanodeRequest.Provision provision) {
+        if (request instanceof DatanodeRequest.SetProvisioning provision) {
           withheld.merge(
-              node, provision, (old, next) -> next.decision() < old.decision() ? old : next);
-          return ClusterException.<Done>failure(ClusterException.Code.BUSY, "withheld by the test");
+              node, provision, (old, next) -> next.commandIndex() < old.commandIndex() ? old : next);
+          return ClusterException.<Ack>failure(ClusterException.Code.BUSY, "withheld by the test");
         }
         return service.handle(from, request);
       };
@@ -104,12 +104,12 @@ class SpaceOfARealClusterIT {
     }
 
     @Override
-    public Map<String, DatanodeRequest.Provision> withheld() {
+    public Map<String, DatanodeRequest.SetProvisioning> withheld() {
       return withheld;
     }
 
     @Override
-    public void deliver(String datanode, DatanodeRequest.Provision command) {
+    public void deliver(String datanode, DatanodeRequest.SetProvisioning command) {
       requireNonNull(deliveries.get(datanode)).accept(command);
     }
 

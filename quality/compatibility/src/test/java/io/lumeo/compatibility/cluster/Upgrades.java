@@ -3,7 +3,7 @@ package io.lumeo.compatibility.cluster;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Timeouts;
 import java.lang.System.Logger.Level;
@@ -16,7 +16,7 @@ final class Upgrades {
 
   private Upgrades() {}
 
-  static RollingUpgrade of(ClusterDirectory cluster, RollingUpgrade.Restart restart)
+  static RollingUpgrade of(ClusterAdminDirectory cluster, RollingUpgrade.Restart restart)
       throws StorageSystemException {
     var credentials = Map.of("credentials", cluster.credentials().toString());
     var system =

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.MovingAverage;
-import io.lumeo.cluster.master.leader.Term;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.cluster.protocol.status.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -27,69 +27,69 @@ public final class FailureDetector {
   private static final Logger LOG = System.getLogger(FailureDetector.class.getName());
 
   /// This leader's view of a datanode's liveness.
-  private static final class Contact {
+  private static final class LivenessState {
     /// The time of its last heartbeat or reply to this master.
-    long heardNanos;
+    long lastContactNanos;
 
     /// The time of its last response to any node.
     long aliveNanos;
 
     long heartbeatNanos;
     @Nullable Long incarnation;
-    @Nullable Vitals vitals;
+    @Nullable DatanodeStats stats;
     boolean probing;
     boolean probeFailed;
-    boolean deciding;
+    boolean proposing;
   }
 
-  private final Term term;
-  private final Timings timings;
-  private final Map<String, Contact> contacts = new HashMap<>();
+  private final LeaderTerm term;
+  private final ClusterTimeouts timings;
+  private final Map<String, LivenessState> livenessByNode = new HashMap<>();
   private final MovingAverage failureRatio = new MovingAverage();
 
-  public FailureDetector(Term term) {
+  public FailureDetector(LeaderTerm term) {
     this.term = term;
     this.timings = term.timings();
-    term.every(timings.heartbeat().dividedBy(2), this::check);
+    term.schedulePeriodic(timings.heartbeat().dividedBy(2), this::check);
   }
 
-  public void heartbeat(DatanodeStatus status, @Nullable Vitals vitals) {
+  public void onHeartbeat(DatanodeStatus status, @Nullable DatanodeStats stats) {
     var node = status.node();
-    var contact = contact(node);
+    var liveness = liveness(node);
     boolean down = term.state().node(node).filter(known -> !known.up()).isPresent();
-    if (down || !Objects.equals(contact.incarnation, status.incarnation())) {
+    if (down || !Objects.equals(liveness.incarnation, status.incarnation())) {
       LOG.log(Level.INFO, () -> "heartbeat from datanode " + node + " at " + status.address());
     }
-    contact.incarnation = status.incarnation();
-    contact.vitals = vitals != null && vitals.node().equals(node) ? vitals : null;
-    contact.heartbeatNanos = term.nanos();
-    heard(contact);
+    liveness.incarnation = status.incarnation();
+    liveness.stats = stats != null && stats.node().equals(node) ? stats : null;
+    liveness.heartbeatNanos = term.nanos();
+    recordContact(liveness);
     if (down) {
-      declare(node, contact, true);
+      declare(node, liveness, true);
     }
   }
 
   /// Whether the datanode is not declared down.
   public boolean isUp(String node) {
-    return term.state().node(node).filter(Node::up).isPresent();
+    return term.state().node(node).filter(DatanodeMetadata::up).isPresent();
   }
 
   /// Whether the datanode is up and has recently been in contact with this master.
-  public boolean answers(String node) {
-    return isUp(node) && !term.hasPassed(timings.suspect(), contact(node).heardNanos);
+  public boolean isResponsive(String node) {
+    return isUp(node) && !term.hasElapsed(timings.suspect(), liveness(node).lastContactNanos);
   }
 
   /// Whether the datanode is up but its heartbeats are missing.
   public boolean isSuspected(String node) {
-    return isUp(node) && term.hasPassed(timings.suspect(), contact(node).heartbeatNanos);
+    return isUp(node) && term.hasElapsed(timings.suspect(), liveness(node).heartbeatNanos);
   }
 
   /// Returns the statistics of the datanodes that are sending heartbeats, sorted by name.
-  public List<Vitals> vitals() {
-    return contacts.values().stream()
-        .flatMap(contact -> Stream.ofNullable(contact.vitals))
-        .filter(vitals -> isUp(vitals.node()) && !isSuspected(vitals.node()))
-        .sorted(Comparator.comparing(Vitals::node))
+  public List<DatanodeStats> datanodeStats() {
+    return livenessByNode.values().stream()
+        .flatMap(liveness -> Stream.ofNullable(liveness.stats))
+        .filter(stats -> isUp(stats.node()) && !isSuspected(stats.node()))
+        .sorted(Comparator.comparing(DatanodeStats::node))
         .toList();
   }
 
@@ -102,77 +102,77 @@ public final class FailureDetector {
       if (!node.up()) {
         continue;
       }
-      var contact = contact(node.id());
-      boolean late = term.hasPassed(timings.heartbeat().multipliedBy(2), contact.heartbeatNanos);
+      var liveness = liveness(node.id());
+      boolean late = term.hasElapsed(timings.heartbeat().multipliedBy(2), liveness.heartbeatNanos);
       failureRatio.add(late ? 1 : 0);
       // Act one tick early to meet the deadline.
-      var patience = timings.down().minus(timings.heartbeat().dividedBy(2));
-      if (contact.probeFailed && term.hasPassed(patience, contact.aliveNanos)) {
-        declare(node.id(), contact, false);
-      } else if (!contact.probing && term.hasPassed(timings.suspect(), contact.heardNanos)) {
-        probe(node, contact);
+      var timeout = timings.down().minus(timings.heartbeat().dividedBy(2));
+      if (liveness.probeFailed && term.hasElapsed(timeout, liveness.aliveNanos)) {
+        declare(node.id(), liveness, false);
+      } else if (!liveness.probing && term.hasElapsed(timings.suspect(), liveness.lastContactNanos)) {
+        probe(node, liveness);
       }
     }
   }
 
-  private void probe(Node node, Contact contact) {
-    if (!contact.probeFailed && contact.aliveNanos == contact.heardNanos) {
+  private void probe(DatanodeMetadata node, LivenessState liveness) {
+    if (!liveness.probeFailed && liveness.aliveNanos == liveness.lastContactNanos) {
       LOG.log(Level.WARNING, () -> "no heartbeat from datanode " + node.id() + "; probing it");
     }
-    long alive = contact.aliveNanos;
-    var limit = timings.down().minus(timings.suspect()).dividedBy(2);
-    var others = term.state().nodes().stream().map(Node::id).filter(this::answers).toList();
-    var asked = new ArrayList<>(List.of(node.id()));
+    long alive = liveness.aliveNanos;
+    var probeTimeout = timings.down().minus(timings.suspect()).dividedBy(2);
+    var others = term.state().nodes().stream().map(DatanodeMetadata::id).filter(this::isResponsive).toList();
+    var targets = new ArrayList<>(List.of(node.id()));
     if (!others.isEmpty()) {
-      asked.add(others.get(term.loop().random().nextInt(others.size())));
+      targets.add(others.get(term.loop().random().nextInt(others.size())));
     }
-    contact.probing = true;
+    liveness.probing = true;
     var probes =
-        Futures.failures(
-            asked,
+        ClusterFutures.collectFailures(
+            targets,
             via ->
                 via.equals(node.id())
-                    ? term.ask(via, new DatanodeRequest.Ping(null), limit)
-                        .thenRun(() -> heard(contact))
-                    : term.ask(via, new DatanodeRequest.Ping(node.address()), limit)
-                        .thenRun(() -> contact.aliveNanos = term.nanos()));
-    term.background(
+                    ? term.callDatanode(via, new DatanodeRequest.Ping(null), probeTimeout)
+                        .thenRun(() -> recordContact(liveness))
+                    : term.callDatanode(via, new DatanodeRequest.Ping(node.address()), probeTimeout)
+                        .thenRun(() -> liveness.aliveNanos = term.nanos()));
+    term.runInBackground(
         probes.thenRun(() -> {
-          contact.probing = false;
-          contact.probeFailed = contact.aliveNanos == alive;
+          liveness.probing = false;
+          liveness.probeFailed = liveness.aliveNanos == alive;
         }));
   }
 
-  private void heard(Contact contact) {
-    contact.heardNanos = term.nanos();
-    contact.aliveNanos = contact.heardNanos;
-    contact.probeFailed = false;
+  private void recordContact(LivenessState liveness) {
+    liveness.lastContactNanos = term.nanos();
+    liveness.aliveNanos = liveness.lastContactNanos;
+    liveness.probeFailed = false;
   }
 
-  private void declare(String node, Contact contact, boolean up) {
-    if (contact.deciding) {
+  private void declare(String node, LivenessState liveness, boolean up) {
+    if (liveness.proposing) {
       return;
     }
-    contact.deciding = true;
+    liveness.proposing = true;
     LOG.log(
         up ? Level.INFO : Level.WARNING,
         () ->
             "datanode "
                 + node
                 + (up ? " is up again" : " is down: no heartbeat and no response to probes"));
-    term.background(
-        Futures.andFinally(
-            term.propose(new Command.SetLiveness(node, up)), () -> contact.deciding = false));
+    term.runInBackground(
+        ClusterFutures.andFinally(
+            term.propose(new MetadataCommand.SetLiveness(node, up)), () -> liveness.proposing = false));
   }
 
-  private Contact contact(String node) {
-    return contacts.computeIfAbsent(
+  private LivenessState liveness(String node) {
+    return livenessByNode.computeIfAbsent(
         node,
         _ -> {
-          var contact = new Contact();
-          heard(contact);
-          contact.heartbeatNanos = contact.heardNanos;
-          return contact;
+          var liveness = new LivenessState();
+          recordContact(liveness);
+          liveness.heartbeatNanos = liveness.lastContactNanos;
+          return liveness;
         });
   }
 }

@@ -1,17 +1,17 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.Futures;
-import io.lumeo.cluster.master.leader.Scans;
-import io.lumeo.cluster.master.leader.Term;
-import io.lumeo.cluster.master.membership.Inventories;
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.SpaceScanScheduler;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Move;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.ReplicaMove;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Ack;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -29,89 +29,89 @@ import org.jspecify.annotations.Nullable;
 public final class Rebalancer {
   private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
 
-  private final Term term;
+  private final LeaderTerm term;
   private final ClusterState state;
-  private final Relocations relocations;
+  private final ReplicaMover mover;
   private final RepairScheduler repair;
-  private final Inventories inventories;
-  private final Scans scans;
-  private final Crowding crowding;
-  private CompletableFuture<Done> setting = Futures.done();
+  private final ReplicaReportManager reportManager;
+  private final SpaceScanScheduler scanScheduler;
+  private final PlacementViolationScanner violationScanner;
+  private CompletableFuture<Ack> settingsUpdate = ClusterFutures.done();
   private boolean moving;
-  private @Nullable Setback setback;
+  private @Nullable RepairBackoff backoff;
 
   public Rebalancer(
-      Term term,
-      Relocations relocations,
+      LeaderTerm term,
+      ReplicaMover mover,
       RepairScheduler repair,
-      Inventories inventories,
-      Scans scans) {
+      ReplicaReportManager reportManager,
+      SpaceScanScheduler scanScheduler) {
     this.term = term;
     this.state = term.state();
-    this.relocations = relocations;
+    this.mover = mover;
     this.repair = repair;
-    this.inventories = inventories;
-    this.scans = scans;
-    this.crowding = new Crowding(term);
-    term.every(term.timings().heartbeat(), this::moveNext);
+    this.reportManager = reportManager;
+    this.scanScheduler = scanScheduler;
+    this.violationScanner = new PlacementViolationScanner(term);
+    term.schedulePeriodic(term.timings().heartbeat(), this::moveNext);
   }
 
-  public CompletableFuture<Done> setRunning(boolean running) {
-    return set(() -> new Command.SetRepair(running, state.repairBytesPerSecond()));
+  public CompletableFuture<Ack> setRunning(boolean running) {
+    return updateSettings(() -> new MetadataCommand.SetRepair(running, state.repairBytesPerSecond()));
   }
 
-  public CompletableFuture<Done> setLimit(long bytesPerSecond) {
-    return set(() -> new Command.SetRepair(state.rebalancing(), bytesPerSecond));
+  public CompletableFuture<Ack> setLimit(long bytesPerSecond) {
+    return updateSettings(() -> new MetadataCommand.SetRepair(state.isRebalancing(), bytesPerSecond));
   }
 
-  /// Returns the number of misplaced extents; see [Crowding].
-  public int crowdedExtents() {
-    return crowding.extents();
+  /// Returns the number of misplaced extents; see [PlacementViolationScanner].
+  public int placementViolationCount() {
+    return violationScanner.violationCount();
   }
 
   /// Returns the reason why the rebalance is waiting, if any.
-  public Stream<String> waits() {
-    if (!state.rebalancing() || moving) {
+  public Stream<String> waitReasons() {
+    if (!state.isRebalancing() || moving) {
       return Stream.of();
     }
     return repair.isIdle()
-        ? Optional.ofNullable(setback).map(Setback::reason).stream()
+        ? Optional.ofNullable(backoff).map(RepairBackoff::reason).stream()
         : Stream.of("the rebalance is waiting for repair to finish");
   }
 
   /// Serializes updates, because each command contains both settings.
-  private CompletableFuture<Done> set(Supplier<Command> command) {
-    setting =
-        Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
-    return setting;
+  private CompletableFuture<Ack> updateSettings(Supplier<MetadataCommand> command) {
+    settingsUpdate =
+        ClusterFutures.recover(settingsUpdate, _ -> ClusterFutures.done()).thenCompose(_ -> term.commit(command.get()));
+    return settingsUpdate;
   }
 
   private void moveNext() {
     if (moving
-        || !setting.isDone()
+        || !settingsUpdate.isDone()
         || !repair.isIdle()
-        || (setback != null && setback.pauses(term))) {
+        || (backoff != null && backoff.isActive(term))) {
       return;
     }
-    if (state.rebalancing()) {
+    if (state.isRebalancing()) {
       state
           .nextMove()
           .ifPresentOrElse(
-              move -> begin(move, "rebalance", state::rebalancing), this::finishIfBalanced);
+              move -> begin(move, "rebalance", state::isRebalancing), this::finishIfBalanced);
     } else {
-      crowding.nextMove().ifPresent(move -> begin(move, "spread", () -> true));
+      violationScanner.nextMove().ifPresent(move -> begin(move, "spread", () -> true));
     }
   }
 
   /// The last usage reports may predate recent writes, so only new ones can end the rebalance.
   private void finishIfBalanced() {
     moving = true;
-    term.background(
-        inventories
+    term.runInBackground(
+        reportManager
             .refresh()
             .whenComplete((_, _) -> moving = false)
             .thenRun(() -> {
-              if (setting.isDone() && state.rebalancing() && state.nextMove().isEmpty()) {
+              if (settingsUpdate.isDone() && state.isRebalancing() && state.nextMove().isEmpty()) {
                 finish();
               }
             }));
@@ -119,60 +119,60 @@ public final class Rebalancer {
 
   private void finish() {
     LOG.log(Level.INFO, "the rebalance is finished");
-    setback = null;
-    term.background(setRunning(false));
+    backoff = null;
+    term.runInBackground(setRunning(false));
   }
 
-  private void begin(Move move, String purpose, BooleanSupplier wanted) {
+  private void begin(ReplicaMove move, String purpose, BooleanSupplier stillNeeded) {
     moving = true;
-    term.when(
-        relocations.claim(move.pids(), () -> make(move, purpose, wanted)),
+    term.onComplete(
+        mover.claim(move.pids(), () -> execute(move, purpose, stillNeeded)),
         _ -> {
           moving = false;
-          setback = null;
-          crowding.made(move);
-          term.after(Duration.ZERO, this::moveNext);
+          backoff = null;
+          violationScanner.onMoved(move);
+          term.schedule(Duration.ZERO, this::moveNext);
         },
         failure -> {
           moving = false;
-          setback = Setback.of(term.nanos(), move.to(), failure, null);
+          backoff = RepairBackoff.of(term.nanos(), move.to(), failure, null);
         });
   }
 
   /// Ends by refreshing the reports, so that the next move is based on the result of this one.
-  private CompletableFuture<Done> make(Move move, String purpose, BooleanSupplier wanted) {
+  private CompletableFuture<Ack> execute(ReplicaMove move, String purpose, BooleanSupplier stillNeeded) {
     var first = state.extent(move.pids().getFirst()).orElseThrow();
     if (first.generation() == 0) {
       return moveReservation(first, move.from());
     }
-    var steps = Futures.done();
+    var steps = ClusterFutures.done();
     for (long pid : move.pids()) {
-      steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), purpose, wanted));
+      steps = steps.thenCompose(_ -> mover.copy(pid, move.to(), purpose, stillNeeded));
     }
     for (long pid : move.pids()) {
-      steps = steps.thenCompose(_ -> relocations.drop(pid, move.from()));
+      steps = steps.thenCompose(_ -> mover.drop(pid, move.from()));
     }
     return steps
         .thenCompose(_ -> {
           var garbage =
-              move.pids().stream().filter(pid -> !state.isWanted(pid, move.from())).toList();
-          var request = new DatanodeRequest.Delete(state.lastDecision(), garbage);
-          return term.ask(move.from(), request, term.timings().down());
+              move.pids().stream().filter(pid -> !state.shouldKeepReplica(pid, move.from())).toList();
+          var request = new DatanodeRequest.DeleteReplicas(state.lastCommandIndex(), garbage);
+          return term.callDatanode(move.from(), request, term.timings().down());
         })
-        .thenCompose(_ -> inventories.refresh());
+        .thenCompose(_ -> reportManager.refresh());
   }
 
   /// Drops the assignment and lets the scan choose the best other datanode. Both are proposed
   /// together, so that normally no other command can take the space in between.
-  private CompletableFuture<Done> moveReservation(Extent extent, String from) {
-    var dropped = term.commit(new Command.DropReplica(extent.pid(), extent.version(), from, false));
-    return Futures.all(List.of(dropped, scans.scan()))
+  private CompletableFuture<Ack> moveReservation(ExtentMetadata extent, String from) {
+    var dropped = term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
+    return ClusterFutures.all(List.of(dropped, scanScheduler.scan()))
         .thenCompose(_ ->
             state
                     .extent(extent.pid())
                     .filter(it -> !it.thin() && it.located().size() < it.replicas())
                     .isEmpty()
-                ? Futures.done()
+                ? ClusterFutures.done()
                 : ClusterException.failure(
                     Code.BUSY,
                     "no other datanode has enough free space; add a disk or a datanode, or"

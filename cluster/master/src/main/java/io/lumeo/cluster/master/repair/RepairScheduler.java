@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.metadata.Node;
-import io.lumeo.cluster.metadata.Target;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.PlacementResult;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.NodeMode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -29,18 +29,18 @@ import java.util.stream.Stream;
 /// durable state, because the metadata identifies the extents that need repair.
 public final class RepairScheduler {
   private static final Logger LOG = System.getLogger(RepairScheduler.class.getName());
-  private static final int COPIES_PER_TARGET = 4;
+  private static final int MAX_COPIES_PER_TARGET = 4;
   private static final int MAX_EXTENTS = 256;
-  private static final int PAGE = 256;
+  private static final int PAGE_SIZE = 256;
   private static final String QUEUED = "queued behind other copies";
 
-  private final Term term;
+  private final LeaderTerm term;
   private final ClusterState state;
   private final FailureDetector detector;
-  private final Relocations relocations;
-  private final Relapses relapses;
-  private final Map<Long, Setback> setbacks = new HashMap<>();
-  private final List<String> waits = new ArrayList<>();
+  private final ReplicaMover mover;
+  private final FlappingReplicaDetector flappingDetector;
+  private final Map<Long, RepairBackoff> backoffs = new HashMap<>();
+  private final List<String> waitReasons = new ArrayList<>();
 
   /// The scan position in each repair queue, which advances when an entire page is blocked.
   private final long[] cursors = new long[4];
@@ -48,46 +48,46 @@ public final class RepairScheduler {
   private boolean planning;
   private boolean degraded;
 
-  public RepairScheduler(Term term, FailureDetector detector, Relocations relocations) {
+  public RepairScheduler(LeaderTerm term, FailureDetector detector, ReplicaMover mover) {
     this.term = term;
     this.state = term.state();
     this.detector = detector;
-    this.relocations = relocations;
-    this.relapses = new Relapses(term);
-    term.every(term.timings().heartbeat(), this::plan);
+    this.mover = mover;
+    this.flappingDetector = new FlappingReplicaDetector(term);
+    term.schedulePeriodic(term.timings().heartbeat(), this::plan);
   }
 
   /// A reason for each extent that was last seen waiting, or whose reservation cannot be moved.
-  public Stream<String> waits() {
-    return Stream.concat(waits.stream(), state.blockedReservations(PAGE).stream());
+  public Stream<String> waitReasons() {
+    return Stream.concat(waitReasons.stream(), state.blockedReservations(PAGE_SIZE).stream());
   }
 
   /// Returns the wait reasons that will not resolve automatically.
-  public Stream<String> obstacles() {
-    return waits().filter(reason -> !reason.equals(QUEUED));
+  public Stream<String> blockReasons() {
+    return waitReasons().filter(reason -> !reason.equals(QUEUED));
   }
 
   boolean isIdle() {
-    return relocations.claimedExtents() == 0 && !waits.contains(QUEUED);
+    return mover.claimedExtents() == 0 && !waitReasons.contains(QUEUED);
   }
 
   private void plan() {
     planning = false;
     logChange();
-    waits.clear();
-    setbacks
+    waitReasons.clear();
+    backoffs
         .values()
-        .removeIf(it -> term.hasPassed(term.timings().down().multipliedBy(12), it.nanos()));
+        .removeIf(it -> term.hasElapsed(term.timings().down().multipliedBy(12), it.nanos()));
     for (int upReplicas : new int[] {1, 2, 3, 0}) {
-      var page = state.extentsToRepair(upReplicas, cursors[upReplicas], PAGE);
+      var page = state.extentsToRepair(upReplicas, cursors[upReplicas], PAGE_SIZE);
       boolean advancing = false;
       for (var extent : page) {
-        var wait = consider(extent);
-        wait.ifPresent(waits::add);
-        advancing |= relocations.isClaimed(extent.pid()) || wait.filter(QUEUED::equals).isPresent();
+        var wait = scheduleRepair(extent);
+        wait.ifPresent(waitReasons::add);
+        advancing |= mover.isClaimed(extent.pid()) || wait.filter(QUEUED::equals).isPresent();
       }
       if (!advancing) {
-        cursors[upReplicas] = page.size() < PAGE ? 0 : page.getLast().pid();
+        cursors[upReplicas] = page.size() < PAGE_SIZE ? 0 : page.getLast().pid();
       }
     }
   }
@@ -105,29 +105,29 @@ public final class RepairScheduler {
   }
 
   /// Starts the repair of an extent, or returns the reason why it must wait.
-  private Optional<String> consider(Extent extent) {
+  private Optional<String> scheduleRepair(ExtentMetadata extent) {
     long pid = extent.pid();
-    if (relocations.isClaimed(pid)) {
+    if (mover.isClaimed(pid)) {
       return Optional.empty();
     }
-    if (!lacksReplica(extent)) {
-      var paused = pause(extent);
+    if (!isUnderReplicated(extent)) {
+      var paused = backoffReason(extent);
       if (paused.isEmpty()) {
         state
             .surplusReplica(pid)
-            .ifPresent(node -> run(pid, node, () -> relocations.drop(pid, node)));
+            .ifPresent(node -> run(pid, node, () -> mover.drop(pid, node)));
       }
       return paused;
     }
     // Copy ancestors first: a child can share blocks only with a parent that is already present.
-    var ancestors = new ArrayDeque<Extent>();
+    var ancestors = new ArrayDeque<ExtentMetadata>();
     for (var parent = state.parent(pid);
-        parent.isPresent() && lacksReplica(parent.get());
+        parent.isPresent() && isUnderReplicated(parent.get());
         parent = state.parent(parent.get().pid())) {
       ancestors.addFirst(parent.get());
     }
     for (var ancestor : ancestors) {
-      if (relocations.isClaimed(ancestor.pid())
+      if (mover.isClaimed(ancestor.pid())
           || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
         return Optional.of(QUEUED);
       }
@@ -135,44 +135,44 @@ public final class RepairScheduler {
     return startCopy(extent);
   }
 
-  private Optional<String> startCopy(Extent extent) {
+  private Optional<String> startCopy(ExtentMetadata extent) {
     long pid = extent.pid();
-    var paused = pause(extent);
+    var paused = backoffReason(extent);
     if (paused.isPresent()) {
       return paused;
     }
-    var noSource = lackOfSource(extent);
+    var noSource = missingSourceReason(extent);
     if (noSource.isPresent()) {
       return noSource;
     }
-    var setback = setbacks.get(pid);
-    var flapping = relapses.flapping(pid);
-    var avoid = new TreeSet<>(setback == null ? Set.of() : setback.avoid());
+    var backoff = backoffs.get(pid);
+    var flapping = flappingDetector.flappingNode(pid);
+    var avoid = new TreeSet<>(backoff == null ? Set.of() : backoff.avoid());
     flapping.ifPresent(avoid::add);
-    var target = target(extent, avoid);
-    if (target instanceof Target.None && flapping.isPresent()) {
+    var target = chooseTarget(extent, avoid);
+    if (target instanceof PlacementResult.None && flapping.isPresent()) {
       return Optional.of(
           "datanode %s keeps falling behind; check its disks and its connection to the gateways"
               .formatted(flapping.get()));
     }
-    if (target instanceof Target.None && setback != null) {
-      setbacks.put(pid, setback.forgiven());
-      target = target(extent, Set.of());
+    if (target instanceof PlacementResult.None && backoff != null) {
+      backoffs.put(pid, backoff.withoutExclusions());
+      target = chooseTarget(extent, Set.of());
     }
     return switch (target) {
-      case Target.None(var reason) -> Optional.of(reason);
-      case Target.Found(var node) when relocations.copiesTo(node) >= COPIES_PER_TARGET ->
+      case PlacementResult.None(var reason) -> Optional.of(reason);
+      case PlacementResult.Found(var node) when mover.copiesTo(node) >= MAX_COPIES_PER_TARGET ->
           Optional.of(QUEUED);
-      case Target.Found(var node) -> {
-        BooleanSupplier wanted = () -> state.extent(pid).filter(this::lacksReplica).isPresent();
+      case PlacementResult.Found(var node) -> {
+        BooleanSupplier stillNeeded = () -> state.extent(pid).filter(this::isUnderReplicated).isPresent();
         run(
             pid,
             node,
             () ->
-                relocations
-                    .copy(pid, node, purpose(extent, node), wanted)
+                mover
+                    .copy(pid, node, purpose(extent, node), stillNeeded)
                     .thenApply(done -> {
-                      relapses.caughtUp(pid, node);
+                      flappingDetector.onResynced(pid, node);
                       return done;
                     }));
         yield Optional.empty();
@@ -181,8 +181,8 @@ public final class RepairScheduler {
   }
 
   /// Returns the reason why a replica can be neither copied nor reconstructed, if any.
-  private Optional<String> lackOfSource(Extent extent) {
-    if (extent.current().stream().anyMatch(detector::answers)) {
+  private Optional<String> missingSourceReason(ExtentMetadata extent) {
+    if (extent.current().stream().anyMatch(detector::isResponsive)) {
       return Optional.empty();
     }
     var stripe = state.stripes().ofFragment(extent.pid()).orElse(null);
@@ -190,11 +190,11 @@ public final class RepairScheduler {
       return Optional.of(
           "no current replica is up; start datanode " + String.join(" or ", extent.current()));
     }
-    long answering =
+    long responsive =
         stripe.fragments().stream()
-            .filter(other -> other.current().stream().anyMatch(it -> detector.answers(it.node())))
+            .filter(other -> other.current().stream().anyMatch(it -> detector.isResponsive(it.node())))
             .count();
-    return stripe.original() != null || answering >= stripe.data()
+    return stripe.original() != null || responsive >= stripe.data()
         ? Optional.empty()
         : Optional.of(
             "fewer than %d of the %s fragments are up; start the datanodes that are down"
@@ -202,32 +202,32 @@ public final class RepairScheduler {
   }
 
   /// Prefers a datanode with a stale replica, which needs only the changed blocks.
-  private Target target(Extent extent, Set<String> avoid) {
+  private PlacementResult chooseTarget(ExtentMetadata extent, Set<String> avoid) {
     var behind =
         extent.located().stream().filter(node -> !extent.current().contains(node)).toList();
     for (var node : behind) {
-      if (detector.answers(node)
+      if (detector.isResponsive(node)
           && mode(node) != NodeMode.DECOMMISSIONING
           && !avoid.contains(node)) {
-        return new Target.Found(node);
+        return new PlacementResult.Found(node);
       }
     }
-    var away = behind.stream().filter(node -> mode(node) == NodeMode.MAINTENANCE).toList();
-    if (keptReplicas(extent) + away.size() >= extent.replicas()) {
-      return new Target.None(
+    var inMaintenance = behind.stream().filter(node -> mode(node) == NodeMode.MAINTENANCE).toList();
+    if (keptReplicas(extent) + inMaintenance.size() >= extent.replicas()) {
+      return new PlacementResult.None(
           ("datanode %s is down for maintenance; start it, or end its maintenance so that"
               + " its replicas are replaced")
-              .formatted(String.join(", ", away)));
+              .formatted(String.join(", ", inMaintenance)));
     }
-    var unfit = new TreeSet<>(avoid);
+    var excluded = new TreeSet<>(avoid);
     state.nodes().stream()
-        .map(Node::id)
-        .filter(node -> !detector.answers(node))
-        .forEach(unfit::add);
-    return state.placeReplica(extent.pid(), unfit);
+        .map(DatanodeMetadata::id)
+        .filter(node -> !detector.isResponsive(node))
+        .forEach(excluded::add);
+    return state.placeReplica(extent.pid(), excluded);
   }
 
-  private String purpose(Extent extent, String target) {
+  private String purpose(ExtentMetadata extent, String target) {
     if (extent.current().stream().anyMatch(node -> mode(node) == NodeMode.DECOMMISSIONING)) {
       return "decommission";
     }
@@ -238,18 +238,18 @@ public final class RepairScheduler {
     return extent.located().contains(target) ? "catch-up" : "repair";
   }
 
-  private void run(long pid, String node, Supplier<CompletableFuture<Done>> work) {
-    if (relocations.claimedExtents() >= MAX_EXTENTS) {
+  private void run(long pid, String node, Supplier<CompletableFuture<Ack>> work) {
+    if (mover.claimedExtents() >= MAX_EXTENTS) {
       return;
     }
-    term.when(
-        relocations.claim(List.of(pid), work),
+    term.onComplete(
+        mover.claim(List.of(pid), work),
         _ -> {
-          setbacks.remove(pid);
+          backoffs.remove(pid);
           planSoon();
         },
         failure -> {
-          setbacks.put(pid, Setback.of(term.nanos(), node, failure, setbacks.get(pid)));
+          backoffs.put(pid, RepairBackoff.of(term.nanos(), node, failure, backoffs.get(pid)));
           planSoon();
         });
   }
@@ -257,21 +257,21 @@ public final class RepairScheduler {
   private void planSoon() {
     if (!planning) {
       planning = true;
-      term.after(Duration.ofMillis(10), this::plan);
+      term.schedule(Duration.ofMillis(10), this::plan);
     }
   }
 
-  private Optional<String> pause(Extent extent) {
-    return Optional.ofNullable(setbacks.get(extent.pid()))
-        .filter(setback -> setback.pauses(term))
-        .map(setback -> Objects.requireNonNullElse(setback.reason(), QUEUED));
+  private Optional<String> backoffReason(ExtentMetadata extent) {
+    return Optional.ofNullable(backoffs.get(extent.pid()))
+        .filter(backoff -> backoff.isActive(term))
+        .map(backoff -> Objects.requireNonNullElse(backoff.reason(), QUEUED));
   }
 
-  private boolean lacksReplica(Extent extent) {
+  private boolean isUnderReplicated(ExtentMetadata extent) {
     return extent.generation() != 0 && keptReplicas(extent) < extent.replicas();
   }
 
-  private long keptReplicas(Extent extent) {
+  private long keptReplicas(ExtentMetadata extent) {
     return extent.current().stream()
         .filter(node ->
             switch (mode(node)) {
@@ -283,6 +283,6 @@ public final class RepairScheduler {
   }
 
   private NodeMode mode(String node) {
-    return state.node(node).map(Node::mode).orElseThrow();
+    return state.node(node).map(DatanodeMetadata::mode).orElseThrow();
   }
 }

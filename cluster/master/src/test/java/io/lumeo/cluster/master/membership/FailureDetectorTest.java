@@ -26,11 +26,11 @@ class FailureDetectorTest {
     master.network.cut("m", "a");
     runWithoutHeartbeatsOf("a", 30);
     assertThat(detector.isUp("a")).isTrue();
-    assertThat(detector.answers("a")).isFalse();
+    assertThat(detector.isResponsive("a")).isFalse();
   }
 
   @Test
-  void missingHeartbeatsAloneAreNoFailure() {
+  void missedHeartbeatsAloneDoNotMarkDatanodeDown() {
     runWithoutHeartbeatsOf("a", 30);
     assertThat(detector.isUp("a")).isTrue();
   }
@@ -39,7 +39,7 @@ class FailureDetectorTest {
     for (int i = 0; i < seconds; i++) {
       for (var node : List.of("a", "b", "c")) {
         if (!node.equals(silent)) {
-          detector.heartbeat(MasterFixture.status(node, 1), null);
+          detector.onHeartbeat(MasterFixture.status(node, 1), null);
         }
       }
       master.passMillis(1000);

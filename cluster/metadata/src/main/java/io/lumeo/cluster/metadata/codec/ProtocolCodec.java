@@ -1,28 +1,28 @@
 package io.lumeo.cluster.metadata.codec;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 
 /// The codec for protocol records that are stored in the log or in a snapshot.
 public final class ProtocolCodec {
   private ProtocolCodec() {}
 
-  public static Encoder write(Encoder out, VolumeChange change) {
+  public static BinaryEncoder write(BinaryEncoder out, ClusterVolumeChange change) {
     return switch (change) {
-      case VolumeChange.Create c ->
+      case ClusterVolumeChange.Create c ->
           write(out.number(1).text(c.uuid()).text(c.name()).number(c.sizeBytes()), c.options())
               .texts(c.tags());
-      case VolumeChange.Grow c -> out.number(2).text(c.volume()).number(c.sizeBytes());
-      case VolumeChange.Snapshot c -> out.number(3).list(c.snapshots(), each -> write(out, each));
-      case VolumeChange.Clone c ->
+      case ClusterVolumeChange.Grow c -> out.number(2).text(c.volume()).number(c.sizeBytes());
+      case ClusterVolumeChange.Snapshot c -> out.number(3).list(c.snapshots(), each -> write(out, each));
+      case ClusterVolumeChange.Clone c ->
           out.number(4)
               .text(c.source())
               .text(c.uuid())
               .text(c.name())
               .optionalFlag(c.thick())
               .texts(c.tags());
-      case VolumeChange.Rollback c -> out.number(5).text(c.volume()).text(c.snapshot());
-      case VolumeChange.Update c ->
+      case ClusterVolumeChange.Rollback c -> out.number(5).text(c.volume()).text(c.snapshot());
+      case ClusterVolumeChange.Update c ->
           out.number(6)
               .text(c.volume())
               .optionalText(c.name())
@@ -30,49 +30,49 @@ public final class ProtocolCodec {
               .texts(c.removeTags())
               .optionalFlag(c.trashed())
               .optionalFlag(c.frozen());
-      case VolumeChange.Delete c -> out.number(7).text(c.volume());
-      case VolumeChange.Batch c -> out.number(8).list(c.changes(), each -> write(out, each));
-      case VolumeChange.RequireTags c -> out.number(9).text(c.volume()).texts(c.tags());
+      case ClusterVolumeChange.Delete c -> out.number(7).text(c.volume());
+      case ClusterVolumeChange.Batch c -> out.number(8).list(c.changes(), each -> write(out, each));
+      case ClusterVolumeChange.RequireTags c -> out.number(9).text(c.volume()).texts(c.tags());
     };
   }
 
-  public static VolumeChange change(Decoder in) {
+  public static ClusterVolumeChange readChange(BinaryDecoder in) {
     int kind = in.integer();
     return switch (kind) {
       case 1 ->
-          new VolumeChange.Create(in.text(), in.text(), in.number(), options(in), in.sortedTexts());
-      case 2 -> new VolumeChange.Grow(in.text(), in.number());
-      case 3 -> new VolumeChange.Snapshot(in.list(() -> snapshot(in)));
+          new ClusterVolumeChange.Create(in.text(), in.text(), in.number(), readOptions(in), in.sortedTexts());
+      case 2 -> new ClusterVolumeChange.Grow(in.text(), in.number());
+      case 3 -> new ClusterVolumeChange.Snapshot(in.list(() -> readSnapshot(in)));
       case 4 ->
-          new VolumeChange.Clone(
+          new ClusterVolumeChange.Clone(
               in.text(), in.text(), in.text(), in.optionalFlag(), in.sortedTexts());
-      case 5 -> new VolumeChange.Rollback(in.text(), in.text());
+      case 5 -> new ClusterVolumeChange.Rollback(in.text(), in.text());
       case 6 ->
-          new VolumeChange.Update(
+          new ClusterVolumeChange.Update(
               in.text(),
               in.optionalText(),
               in.texts(),
               in.texts(),
               in.optionalFlag(),
               in.optionalFlag());
-      case 7 -> new VolumeChange.Delete(in.text());
-      case 8 -> new VolumeChange.Batch(in.list(() -> change(in)));
-      case 9 -> new VolumeChange.RequireTags(in.text(), in.sortedTexts());
+      case 7 -> new ClusterVolumeChange.Delete(in.text());
+      case 8 -> new ClusterVolumeChange.Batch(in.list(() -> readChange(in)));
+      case 9 -> new ClusterVolumeChange.RequireTags(in.text(), in.sortedTexts());
       default -> throw new IllegalArgumentException("unknown volume change type " + kind);
     };
   }
 
-  static Encoder write(Encoder out, VolumeChange.Options options) {
+  static BinaryEncoder write(BinaryEncoder out, ClusterVolumeChange.Options options) {
     out.number(options.replicas()).number(options.minReplicas()).flag(options.thick());
     return out.optionalText(options.preferLocal()).flag(options.pinned());
   }
 
-  static VolumeChange.Options options(Decoder in) {
-    return new VolumeChange.Options(
+  static ClusterVolumeChange.Options readOptions(BinaryDecoder in) {
+    return new ClusterVolumeChange.Options(
         in.integer(), in.integer(), in.flag(), in.optionalText(), in.flag());
   }
 
-  public static Encoder write(Encoder out, DatanodeStatus status) {
+  public static BinaryEncoder write(BinaryEncoder out, DatanodeStatus status) {
     out.text(status.node()).text(status.address()).text(status.host()).text(status.zone());
     out.number(status.incarnation()).number(status.version()).number(status.thinUsedBytes());
     out.list(status.disks(), disk -> write(out, disk));
@@ -85,7 +85,7 @@ public final class ProtocolCodec {
     return out;
   }
 
-  public static DatanodeStatus status(Decoder in) {
+  public static DatanodeStatus readStatus(BinaryDecoder in) {
     return new DatanodeStatus(
         in.text(),
         in.text(),
@@ -94,27 +94,27 @@ public final class ProtocolCodec {
         in.number(),
         in.number(),
         in.number(),
-        in.list(() -> disk(in)),
+        in.list(() -> readDisk(in)),
         in.flag()
-            ? new DatanodeStatus.Tier(in.number(), in.number(), in.number(), in.number())
+            ? new DatanodeStatus.TierUsage(in.number(), in.number(), in.number(), in.number())
             : null);
   }
 
-  private static void write(Encoder out, VolumeChange.SnapshotOf snapshot) {
+  private static void write(BinaryEncoder out, ClusterVolumeChange.SnapshotSpec snapshot) {
     out.text(snapshot.volume()).text(snapshot.uuid()).text(snapshot.name()).texts(snapshot.tags());
   }
 
-  private static VolumeChange.SnapshotOf snapshot(Decoder in) {
-    return new VolumeChange.SnapshotOf(in.text(), in.text(), in.text(), in.sortedTexts());
+  private static ClusterVolumeChange.SnapshotSpec readSnapshot(BinaryDecoder in) {
+    return new ClusterVolumeChange.SnapshotSpec(in.text(), in.text(), in.text(), in.sortedTexts());
   }
 
-  private static void write(Encoder out, DatanodeStatus.Disk disk) {
+  private static void write(BinaryEncoder out, DatanodeStatus.DiskStatus disk) {
     out.text(disk.name()).flag(disk.performance());
     out.number(disk.capacityBytes()).number(disk.usedBytes()).optionalText(disk.failure());
   }
 
-  private static DatanodeStatus.Disk disk(Decoder in) {
-    return new DatanodeStatus.Disk(
+  private static DatanodeStatus.DiskStatus readDisk(BinaryDecoder in) {
+    return new DatanodeStatus.DiskStatus(
         in.text(), in.flag(), in.number(), in.number(), in.optionalText());
   }
 }

@@ -18,29 +18,29 @@ public final class FilePaths {
   private FilePaths() {}
 
   /// Returns a string that sorts after all paths with `prefix` and before all later paths.
-  public static String beyond(String prefix) {
+  public static String prefixUpperBound(String prefix) {
     return prefix + Character.MAX_LOW_SURROGATE;
   }
 
-  public static String later(String one, String other) {
+  public static String max(String one, String other) {
     return compare(one, other) >= 0 ? one : other;
   }
 
-  static String checked(String path) throws ClusterException {
-    if (path.isEmpty() || bytesOf(path) > FileVersion.MAX_PATH_BYTES || path.indexOf(0) >= 0) {
+  static String validate(String path) throws ClusterException {
+    if (path.isEmpty() || utf8Length(path) > FileVersion.MAX_PATH_BYTES || path.indexOf(0) >= 0) {
       throw new ClusterException(
           Code.INVALID,
           "invalid path of %2$d bytes: expected 1 to %1$d bytes without NUL characters"
-              .formatted(FileVersion.MAX_PATH_BYTES, bytesOf(path)));
+              .formatted(FileVersion.MAX_PATH_BYTES, utf8Length(path)));
     }
     return path;
   }
 
-  static SortedMap<String, String> checked(SortedMap<String, String> metadata)
+  static SortedMap<String, String> validate(SortedMap<String, String> metadata)
       throws ClusterException {
     int bytes = 0;
     for (var each : metadata.entrySet()) {
-      bytes += bytesOf(each.getKey()) + bytesOf(each.getValue());
+      bytes += utf8Length(each.getKey()) + utf8Length(each.getValue());
     }
     if (bytes > FileVersion.MAX_METADATA_BYTES) {
       throw new ClusterException(
@@ -52,7 +52,7 @@ public final class FilePaths {
     return Collections.unmodifiableSortedMap(new TreeMap<>(metadata));
   }
 
-  static int bytesOf(String text) {
+  static int utf8Length(String text) {
     return text.getBytes(UTF_8).length;
   }
 

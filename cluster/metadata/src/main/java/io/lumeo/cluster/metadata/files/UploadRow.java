@@ -1,12 +1,12 @@
 package io.lumeo.cluster.metadata.files;
 
-import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 
-/// The mutable state of an [Upload], with its parts.
+/// The mutable state of an [MultipartUpload], with its parts.
 public final class UploadRow {
   /// The sort key for upload listings.
   public record Key(String path, long id) {
@@ -14,16 +14,16 @@ public final class UploadRow {
         Comparator.comparing(Key::path, FilePaths.ORDER).thenComparingLong(Key::id);
   }
 
-  public record PartRow(Upload.Part part, List<SpanRow> spans) {
+  public record PartRow(MultipartUpload.Part part, List<FileSpanRow> spans) {
     long memoryBytes() {
       return 300L + part.checksum().length() + 4L * spans.size();
     }
   }
 
-  public final Upload upload;
+  public final MultipartUpload upload;
   public final TreeMap<Integer, PartRow> parts = new TreeMap<>();
 
-  public UploadRow(Upload upload) {
+  public UploadRow(MultipartUpload upload) {
     this.upload = upload;
   }
 
@@ -32,7 +32,7 @@ public final class UploadRow {
   }
 
   public boolean isIdle(Instant now) {
-    var since = now.minus(Upload.PATIENCE);
+    var since = now.minus(MultipartUpload.IDLE_TIMEOUT);
     return upload.begunAt().isBefore(since)
         && parts.values().stream().allMatch(row -> row.part().modifiedAt().isBefore(since));
   }

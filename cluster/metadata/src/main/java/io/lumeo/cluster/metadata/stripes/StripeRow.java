@@ -1,9 +1,9 @@
 package io.lumeo.cluster.metadata.stripes;
 
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.Lineage;
-import io.lumeo.cluster.metadata.tables.VolumeRow;
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.util.List;
 import java.util.Objects;
@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// The snapshot is the only member of its lineage, and the stripe exists as long as it does.
 public final class StripeRow {
   /// Prefixes the original's uuid to form the uuid of an unfinished stripe.
-  public static final String UNFINISHED = "~encoding";
+  public static final String UNFINISHED_PREFIX = "~encoding";
 
-  public final Lineage lineage;
+  public final VolumeLineage lineage;
   public final int data;
   public final int blocks;
 
-  public StripeRow(Lineage lineage, int data, int blocks) {
+  public StripeRow(VolumeLineage lineage, int data, int blocks) {
     this.lineage = lineage;
     this.data = data;
     this.blocks = blocks;
@@ -29,7 +29,7 @@ public final class StripeRow {
     return !lineage.members.isEmpty();
   }
 
-  public VolumeRow volume() {
+  public ClusterVolumeRow volume() {
     return lineage.members.firstEntry().getValue();
   }
 
@@ -44,11 +44,11 @@ public final class StripeRow {
   /// Returns the uuid of the volume being encoded, or null once the stripe has replaced it.
   public @Nullable String original() {
     var uuid = volume().uuid();
-    return uuid.startsWith(UNFINISHED) ? uuid.substring(UNFINISHED.length()) : null;
+    return uuid.startsWith(UNFINISHED_PREFIX) ? uuid.substring(UNFINISHED_PREFIX.length()) : null;
   }
 
   /// Returns a fragment's label. Fragment pids are consecutive, starting at the lineage id.
-  public ReplicaLabel label(long pid, Geometry geometry) {
+  public ReplicaLabel label(long pid, ExtentGeometry geometry) {
     return new ReplicaLabel(
         ReplicaLabel.key(Objects.requireNonNullElse(original(), volume().uuid())),
         ReplicaLabel.FRAGMENT,

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /// A map of all extents by pid. Pids only increase, so two sorted arrays replace a tree and use a
 /// third of the memory.
 public final class ExtentTable {
-  private static final int FIRST_CAPACITY = 16;
+  private static final int INITIAL_CAPACITY = 16;
 
-  private long[] pids = new long[FIRST_CAPACITY];
-  private @Nullable ExtentRow[] rows = new ExtentRow[FIRST_CAPACITY];
+  private long[] pids = new long[INITIAL_CAPACITY];
+  private @Nullable ExtentRow[] rows = new ExtentRow[INITIAL_CAPACITY];
   private int end;
   private int size;
 
@@ -20,14 +20,14 @@ public final class ExtentTable {
   }
 
   public @Nullable ExtentRow get(long pid) {
-    int at = indexOf(pid);
-    return at < 0 ? null : rows[at];
+    int index = indexOf(pid);
+    return index < 0 ? null : rows[index];
   }
 
   /// Returns an extent that must exist.
   ///
   /// @throws AssertionError if it does not
-  public ExtentRow at(long pid) {
+  public ExtentRow require(long pid) {
     var row = get(pid);
     if (row == null) {
       throw new AssertionError("extent " + pid + " is referenced but missing from the extent table");
@@ -40,15 +40,15 @@ public final class ExtentTable {
     if (end == pids.length) {
       resize(end + end / 4);
     }
-    int at = end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
-    if (at < 0 || at == end) {
-      at = at < 0 ? -at - 1 : at;
-      System.arraycopy(pids, at, pids, at + 1, end - at);
-      System.arraycopy(rows, at, rows, at + 1, end - at);
+    int index = end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
+    if (index < 0 || index == end) {
+      index = index < 0 ? -index - 1 : index;
+      System.arraycopy(pids, index, pids, index + 1, end - index);
+      System.arraycopy(rows, index, rows, index + 1, end - index);
       end++;
     }
-    pids[at] = row.pid;
-    rows[at] = row;
+    pids[index] = row.pid;
+    rows[index] = row;
     size++;
   }
 
@@ -59,15 +59,15 @@ public final class ExtentTable {
     while (end > 0 && rows[end - 1] == null) {
       end--;
     }
-    if (size < pids.length / 2 - FIRST_CAPACITY) {
+    if (size < pids.length / 2 - INITIAL_CAPACITY) {
       compact();
     }
   }
 
   public List<ExtentRow> all() {
     var all = new ArrayList<ExtentRow>(size);
-    for (int at = 0; at < end; at++) {
-      var row = rows[at];
+    for (int index = 0; index < end; index++) {
+      var row = rows[index];
       if (row != null) {
         all.add(row);
       }
@@ -79,8 +79,8 @@ public final class ExtentTable {
   public List<ExtentRow> page(long afterPid, int limit) {
     int found = Arrays.binarySearch(pids, 0, end, afterPid);
     var page = new ArrayList<ExtentRow>();
-    for (int at = found < 0 ? -found - 1 : found + 1; at < end && page.size() < limit; at++) {
-      var row = rows[at];
+    for (int index = found < 0 ? -found - 1 : found + 1; index < end && page.size() < limit; index++) {
+      var row = rows[index];
       if (row != null) {
         page.add(row);
       }
@@ -100,16 +100,16 @@ public final class ExtentTable {
 
   private void compact() {
     int kept = 0;
-    for (int at = 0; at < end; at++) {
-      var row = rows[at];
-      rows[at] = null;
+    for (int index = 0; index < end; index++) {
+      var row = rows[index];
+      rows[index] = null;
       if (row != null) {
         pids[kept] = row.pid;
         rows[kept++] = row;
       }
     }
     end = kept;
-    resize(end + end / 4 + FIRST_CAPACITY);
+    resize(end + end / 4 + INITIAL_CAPACITY);
   }
 
   private void resize(int capacity) {

@@ -10,13 +10,13 @@ import java.util.List;
 /// @param keepTrash how long a deleted file can be restored, if longer than `keepVersions`
 /// @param redundancy applies to new writes only
 public record DirectoryRule(
-    String prefix, Duration keepVersions, Duration keepTrash, Redundancy redundancy) {
+    String prefix, Duration keepVersions, Duration keepTrash, RedundancyPolicy redundancy) {
   /// The maximum retention period.
   public static final Duration FOREVER = Duration.ofDays(365_000);
 
   /// The rule that applies when no other matches.
   public static final DirectoryRule DEFAULT =
-      new DirectoryRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
+      new DirectoryRule("", Duration.ZERO, Duration.ofDays(1), RedundancyPolicy.DEFAULT);
 
   /// Returns the rule for a path.
   ///

@@ -11,27 +11,27 @@ public sealed interface FileChange {
   /// rejected with `LEASE_LOST` and must be rewritten elsewhere.
   ///
   /// @param epoch the first epoch of the attachment that wrote it
-  record Written(Span span, long epoch) {}
+  record WrittenSpan(FileSpan span, long epoch) {}
 
   /// The data of a file or part: the spans of a pending upload, which is consumed, plus a final
   /// span.
   ///
-  /// @param draftSpans the expected number of spans in the pending upload; 0 if there is none
-  record Content(long draft, int draftSpans, @Nullable Written last, String etag) {}
+  /// @param pendingSpans the expected number of spans in the pending upload; 0 if there is none
+  record UploadContent(long pendingUpload, int pendingSpans, @Nullable WrittenSpan last, String etag) {}
 
   // Files
 
   /// Adds a span to a pending upload: data that has no path yet and is kept while its writer is
   /// alive.
   ///
-  /// @param draft a random id
+  /// @param pendingUpload a random id
   /// @param index the span's index; 0 creates the pending upload
-  record Append(long draft, int index, Written written) implements FileChange {}
+  record AppendSpan(long pendingUpload, int index, WrittenSpan written) implements FileChange {}
 
-  record Discard(long draft) implements FileChange {}
+  record DiscardPendingUpload(long pendingUpload) implements FileChange {}
 
   record Put(
-      String path, Content content, SortedMap<String, String> metadata, Precondition precondition)
+      String path, UploadContent content, SortedMap<String, String> metadata, FilePrecondition precondition)
       implements FileChange {}
 
   /// Creates a version that shares the spans of another.
@@ -41,11 +41,11 @@ public sealed interface FileChange {
       long source,
       String path,
       @Nullable SortedMap<String, String> metadata,
-      Precondition precondition)
+      FilePrecondition precondition)
       implements FileChange {}
 
   /// Deletes a file. Returns the id of the delete marker, or 0.
-  record Delete(String path, Precondition precondition) implements FileChange {}
+  record Delete(String path, FilePrecondition precondition) implements FileChange {}
 
   record Purge(long version) implements FileChange {}
 
@@ -53,30 +53,30 @@ public sealed interface FileChange {
   record Restore(String path) implements FileChange {}
 
   /// Purges the expired versions of the next few hundred paths following `after`.
-  record Expire(String after) implements FileChange {}
+  record ExpireVersions(String after) implements FileChange {}
 
   // Multipart uploads
 
   record BeginUpload(String path, SortedMap<String, String> metadata) implements FileChange {}
 
-  record PutPart(long upload, int number, Content content, String checksum) implements FileChange {}
+  record PutPart(long upload, int number, UploadContent content, String checksum) implements FileChange {}
 
   /// Creates a version from the given parts.
   ///
-  /// @param idSum the total of the part ids. Ids only increase, so a replaced part changes the
+  /// @param partIdTotal the total of the part ids. Ids only increase, so a replaced part changes the
   ///     total, which fails with `STALE`
   record CompleteUpload(
       long upload,
       List<Integer> numbers,
-      long idSum,
+      long partIdTotal,
       String etag,
-      SortedMap<String, String> moreMetadata,
-      Precondition precondition)
+      SortedMap<String, String> extraMetadata,
+      FilePrecondition precondition)
       implements FileChange {}
 
   /// Aborts an upload.
   ///
-  /// @param ifIdle abort only if no part has arrived for [Upload#PATIENCE]
+  /// @param ifIdle abort only if no part has arrived for [MultipartUpload#IDLE_TIMEOUT]
   record AbortUpload(long upload, boolean ifIdle) implements FileChange {}
 
   // Rules and properties
@@ -100,14 +100,14 @@ public sealed interface FileChange {
 
   // Segments
 
-  record CreateSegment(Redundancy redundancy) implements FileChange {}
+  record CreateSegment(RedundancyPolicy redundancy) implements FileChange {}
 
   /// Converts the segment's volume to a snapshot. Fails with `BUSY` while it is leased or being
   /// recovered.
   record SealSegment(long segment) implements FileChange {}
 
   /// Moves a span, updating all references to it.
-  record MoveSpan(long segment, int offset, Written written) implements FileChange {}
+  record MoveSpan(long segment, int offset, WrittenSpan written) implements FileChange {}
 
   /// Deletes a segment. Fails with `BUSY` while it has spans or a lease.
   record DropSegment(long segment) implements FileChange {}

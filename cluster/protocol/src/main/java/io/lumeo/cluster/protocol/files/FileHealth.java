@@ -5,14 +5,14 @@ import java.util.List;
 /// The redundancy state of a file version, based on metadata only.
 ///
 /// @param state the state of its least healthy segment
-/// @param codedBytes the erasure-coded bytes; the rest is replicated
+/// @param erasureCodedBytes the erasure-coded bytes; the rest is replicated
 /// @param lostBytes the bytes that are currently unreadable
 /// @param missingFragments the pids of up to 100 fragments that must be rebuilt
 public record FileHealth(
     long id,
     String path,
     State state,
-    long codedBytes,
+    long erasureCodedBytes,
     long lostBytes,
     List<Long> missingFragments) {
   /// The health of a file, ordered from best to worst.

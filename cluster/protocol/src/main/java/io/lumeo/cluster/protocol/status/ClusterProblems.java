@@ -1,6 +1,6 @@
 package io.lumeo.cluster.protocol.status;
 
-import io.lumeo.cluster.protocol.Software;
+import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -130,7 +130,7 @@ public final class ClusterProblems {
         ProblemCode.ERASURE_CODING_BLOCKED, Map.of("extents", extents, "reason", reason));
   }
 
-  public static Problem protocolConflict(String node, Software version, String reason) {
+  public static Problem protocolConflict(String node, SoftwareVersion version, String reason) {
     return problem(
         ProblemCode.PROTOCOL_CONFLICT, Map.of("node", node, "version", version, "reason", reason));
   }

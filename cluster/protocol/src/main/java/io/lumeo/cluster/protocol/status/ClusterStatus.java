@@ -1,10 +1,10 @@
 package io.lumeo.cluster.protocol.status;
 
-import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.Software;
-import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -17,20 +17,20 @@ import java.util.Optional;
 /// @param stale whether it comes from a master that could not confirm its leadership
 /// @param problems most urgent first; see [ClusterProblems]
 /// @param versions the version that each node last reported to the leader; empty if stale
-/// @param vitals statistics of the datanodes whose heartbeats reach the leader
+/// @param datanodeStats statistics of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(
     String uuid,
     boolean stale,
-    Geometry geometry,
-    Timings timings,
-    ReplicatedLog.Status masters,
-    List<Datanode> datanodes,
-    List<Gateway> gateways,
-    Space space,
-    Healing healing,
+    ExtentGeometry geometry,
+    ClusterTimeouts timings,
+    ReplicatedLog.RaftStatus masters,
+    List<DatanodeInfo> datanodes,
+    List<GatewayInfo> gateways,
+    SpaceUsage space,
+    RepairStatus healing,
     List<Problem> problems,
-    List<Version> versions,
-    List<Vitals> vitals) {
+    List<NodeVersion> versions,
+    List<DatanodeStats> datanodeStats) {
 
   /// Whether all data is fully replicated and no action is required. All interfaces use this
   /// definition of cluster health.
@@ -42,15 +42,15 @@ public record ClusterStatus(
 
   /// The [#problems] that make the cluster unhealthy.
   public List<Problem> actionRequired() {
-    return problems.stream().filter(problem -> !isNote(problem)).toList();
+    return problems.stream().filter(problem -> !isInformational(problem)).toList();
   }
 
   /// The [#problems] that only report on work that an operator has started.
-  public List<Problem> notes() {
-    return problems.stream().filter(this::isNote).toList();
+  public List<Problem> informationalProblems() {
+    return problems.stream().filter(this::isInformational).toList();
   }
 
-  private boolean isNote(Problem problem) {
+  private boolean isInformational(Problem problem) {
     return problem.severity() == Severity.INFO
         || (problem.code() == ProblemCode.REPAIR_BLOCKED
             && healing.degraded() + healing.unavailable() + healing.damaged() == 0);
@@ -67,7 +67,7 @@ public record ClusterStatus(
   }
 
   /// The datanodes that send no heartbeats and are not yet declared down.
-  public List<String> unheardDatanodes() {
+  public List<String> suspectedDatanodes() {
     return problems.stream()
         .filter(problem -> problem.code() == ProblemCode.HEARTBEATS_MISSING)
         .map(Problem::subject)
@@ -86,26 +86,26 @@ public record ClusterStatus(
   }
 
   /// Returns the statistics of one datanode.
-  public Optional<Vitals> vitals(String node) {
-    return vitals.stream().filter(each -> each.node().equals(node)).findFirst();
+  public Optional<DatanodeStats> datanodeStats(String node) {
+    return datanodeStats.stream().filter(each -> each.node().equals(node)).findFirst();
   }
 
   /// Whether a datanode is known to have `wal_sync_mode: async`.
   public boolean hasAsyncWal(String node) {
-    return vitals(node).filter(Vitals::asyncWal).isPresent();
+    return datanodeStats(node).filter(DatanodeStats::asyncWal).isPresent();
   }
 
-  public record Version(String node, Software software) {}
+  public record NodeVersion(String node, SoftwareVersion software) {}
 
   /// The status of a datanode.
   ///
   /// @param safeToStop whether every extent has a current replica on another datanode that is up
   /// @param remainingExtents the extents that a decommission has yet to move
-  public record Datanode(
+  public record DatanodeInfo(
       DatanodeStatus status,
       boolean up,
       NodeMode mode,
-      Space space,
+      SpaceUsage space,
       int extents,
       boolean safeToStop,
       int remainingExtents) {}
@@ -113,7 +113,7 @@ public record ClusterStatus(
   /// The status of a gateway.
   ///
   /// @param uri the URI for clients, with `{name}` in place of the volume name
-  public record Gateway(
+  public record GatewayInfo(
       String node, String address, String host, String uri, boolean up, int volumes) {}
 
   /// The space usage of one datanode or of the cluster.
@@ -123,7 +123,7 @@ public record ClusterStatus(
   /// @param promisedBytes space admitted for extents that the next scan makes thick
   /// @param usedBytes the actual disk usage
   /// @param reserveBytes the space that placement keeps free for repair and copy-on-write
-  public record Space(
+  public record SpaceUsage(
       long validBytes,
       long failedBytes,
       long allocatedBytes,
@@ -136,25 +136,25 @@ public record ClusterStatus(
   ///
   /// @param degraded extents with fewer current replicas up than their target
   /// @param unavailable extents with no current replica up
-  /// @param mendedReplicas damaged replicas that this leader has repaired
+  /// @param repairedReplicas damaged replicas that this leader has repaired
   /// @param waiting the reasons why repair, decommission or rebalance are waiting
   /// @param unreadableVolumes display names of the first few volumes with an unavailable extent
   /// @param overdueDatanodes datanodes that have been in maintenance for too long
-  public record Healing(
+  public record RepairStatus(
       int extents,
       int degraded,
       int unavailable,
       int damaged,
-      long mendedReplicas,
+      long repairedReplicas,
       boolean rebalancing,
       long bytesPerSecond,
-      List<Copy> copies,
-      List<Wait> waiting,
+      List<CopyProgress> copies,
+      List<WaitReason> waiting,
       List<String> unreadableVolumes,
       List<String> overdueDatanodes) {}
 
-  public record Copy(
+  public record CopyProgress(
       long pid, String target, String purpose, long copiedBytes, long remainingBytes) {}
 
-  public record Wait(int extents, String reason) {}
+  public record WaitReason(int extents, String reason) {}
 }

@@ -18,12 +18,12 @@ public record DatanodeStatus(
     long incarnation,
     long version,
     long thinUsedBytes,
-    List<Disk> disks,
-    @Nullable Tier performance) {
+    List<DiskStatus> disks,
+    @Nullable TierUsage performance) {
   /// The status of a datanode's disk.
   ///
   /// @param failure the reason why it was taken offline, or null
-  public record Disk(
+  public record DiskStatus(
       String name,
       boolean performance,
       long capacityBytes,
@@ -40,6 +40,6 @@ public record DatanodeStatus(
 
   /// The usage of the performance tier: its working capacity, the space used by thin and pinned
   /// extents, and the space reserved by pinned extents.
-  public record Tier(
+  public record TierUsage(
       long validBytes, long thinUsedBytes, long thickUsedBytes, long thickReservedBytes) {}
 }

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.protocol.status;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
 import java.time.Instant;
@@ -23,7 +23,7 @@ public record VolumeInfo(
     boolean snapshot,
     boolean trashed,
     long sizeBytes,
-    VolumeChange.Options options,
+    ClusterVolumeChange.Options options,
     @Nullable String origin,
     Instant createdAt,
     SortedSet<String> tags,

@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 
 class DirectoryRuleTest {
   private final DirectoryRule outer =
-      new DirectoryRule("a/", Duration.ofDays(7), Duration.ZERO, Redundancy.DEFAULT);
+      new DirectoryRule("a/", Duration.ofDays(7), Duration.ZERO, RedundancyPolicy.DEFAULT);
   private final DirectoryRule inner =
-      new DirectoryRule("a/b/", Duration.ZERO, Duration.ZERO, Redundancy.DEFAULT);
+      new DirectoryRule("a/b/", Duration.ZERO, Duration.ZERO, RedundancyPolicy.DEFAULT);
 
   @Test
   void theLongestPrefixDecides() {
@@ -27,10 +27,10 @@ class DirectoryRuleTest {
 
   @Test
   void anEditChangesOnlyWhatItNames() throws Exception {
-    var coded = new RuleEdit(null, null, null, "6+3", null, 100L).applyTo("a/", outer);
-    var edited = new RuleEdit(null, null, 2, null, null, null).applyTo("a/", coded);
+    var coded = new DirectoryRuleUpdate(null, null, null, "6+3", null, 100L).applyTo("a/", outer);
+    var edited = new DirectoryRuleUpdate(null, null, 2, null, null, null).applyTo("a/", coded);
     assertThat(edited.keepVersions()).hasDays(7);
     assertThat(edited.redundancy())
-        .isEqualTo(new Redundancy(2, new Redundancy.Coding(6, 3, Duration.ZERO, 100)));
+        .isEqualTo(new RedundancyPolicy(2, new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 100)));
   }
 }

@@ -1,0 +1,147 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Master REST routes for directory rules.
+public record DirectoryRuleRoutes(BlockingClusterClient calls) {
+  private static final String PATH = "/api/v1/rules";
+  private static final String FOREVER = "forever";
+  private static final String PREFIX = "The path prefix, such as logs/; empty for all files. Required.";
+  private static final String CONFIRM = "Set to 1 to allow shorter retention of versions or deleted files.";
+
+  /// A [DirectoryRule] in the syntax of the request parameters.
+  record DirectoryRuleResponse(
+      String prefix,
+      String keepVersions,
+      String keepTrash,
+      int replicas,
+      String erasureCoding,
+      @Nullable String erasureCodingAfter,
+      @Nullable Long erasureCodingMinBytes) {
+    static DirectoryRuleResponse of(DirectoryRule rule) {
+      var erasureCoding = rule.redundancy().erasureCoding();
+      return new DirectoryRuleResponse(
+          rule.prefix(),
+          text(rule.keepVersions()),
+          text(rule.keepTrash()),
+          rule.redundancy().replicas(),
+          erasureCoding == null ? "none" : erasureCoding.data() + "+" + erasureCoding.parity(),
+          erasureCoding == null ? null : text(erasureCoding.after()),
+          erasureCoding == null ? null : erasureCoding.minFileBytes());
+    }
+  }
+
+  record DirectoryRuleList(List<DirectoryRuleResponse> rules) {}
+
+  public List<ApiRoute> routes() {
+    return List.of(
+        SnakeCaseJson.route(
+            "GET",
+            PATH,
+            "List directory rules; the longest matching prefix applies to a file.",
+            DirectoryRuleList.class,
+            _ -> new DirectoryRuleList(rules().stream().map(DirectoryRuleResponse::of).toList())),
+        SnakeCaseJson.route(
+                "PUT",
+                PATH,
+                "Set a directory rule; omitted settings keep their current values.",
+                DirectoryRuleResponse.class,
+                this::set)
+            .withQuery("prefix", PREFIX)
+            .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
+            .withQuery("keep_trash", "Retention of deleted files.")
+            .withQuery("replicas", "The number of replicas, 1 to 3.")
+            .withQuery("erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
+            .withQuery("erasure_coding_after", "How long a full segment stays replicated.")
+            .withQuery("erasure_coding_min_bytes", "Smaller files stay replicated.")
+            .withQuery("confirm", CONFIRM),
+        SnakeCaseJson.route(
+                "DELETE",
+                PATH,
+                "Remove a directory rule and return the inherited rule.",
+                DirectoryRuleResponse.class,
+                this::remove)
+            .withQuery("prefix", PREFIX)
+            .withQuery("confirm", CONFIRM));
+  }
+
+  private DirectoryRuleResponse set(RequestContext request) throws IOException {
+    var prefix = prefix(request);
+    long replicas = request.number("replicas", 1, 3, -1);
+    long minBytes = request.number("erasure_coding_min_bytes", 0, Long.MAX_VALUE, -1);
+    var edit =
+        new DirectoryRuleUpdate(
+            durationParameter(request, "keep_versions"),
+            durationParameter(request, "keep_trash"),
+            replicas < 0 ? null : (int) replicas,
+            // A plus that was not encoded arrives as a space.
+            request.query("erasure_coding").map(it -> it.replace(' ', '+')).orElse(null),
+            durationParameter(request, "erasure_coding_after"),
+            minBytes < 0 ? null : minBytes);
+    var old = DirectoryRule.of(prefix, rules());
+    var rule = edit.applyTo(prefix, old);
+    requireConfirmation(request, old, rule);
+    calls.applyChange(new FileChange.SetRule(rule));
+    return DirectoryRuleResponse.of(rule);
+  }
+
+  private DirectoryRuleResponse remove(RequestContext request) throws IOException {
+    var prefix = prefix(request);
+    var rules = rules();
+    var rule = DirectoryRule.inherited(prefix, rules);
+    requireConfirmation(request, DirectoryRule.of(prefix, rules), rule);
+    calls.applyChange(new FileChange.RemoveRule(prefix));
+    return DirectoryRuleResponse.of(rule);
+  }
+
+  private List<DirectoryRule> rules() throws IOException {
+    return calls.callLeader(new FileRequest.ListRules()).rules();
+  }
+
+  private static void requireConfirmation(RequestContext request, DirectoryRule old, DirectoryRule rule)
+      throws IOException {
+    if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "this change shortens the retention of old versions or deleted files; add"
+              + " confirm=1 to proceed");
+    }
+  }
+
+  private static String prefix(RequestContext request) throws ClusterException {
+    return request
+        .query("prefix")
+        .map(it -> it.replaceFirst("^/+", ""))
+        .orElseThrow(() ->
+            new ClusterException(
+                Code.INVALID, "the 'prefix' parameter is required; leave it empty for all files"));
+  }
+
+  private static @Nullable Duration durationParameter(RequestContext request, String name) throws ClusterException {
+    var text = request.query(name).orElse(null);
+    if (text == null) {
+      return null;
+    }
+    if (!text.matches(FOREVER + "|(\\d{1,9}(ms|[smhdw])){1,6}")) {
+      throw new ClusterException(
+          Code.INVALID, "'%s' must be a duration such as 0s, 90m, 30d or forever".formatted(name));
+    }
+    return text.equals(FOREVER) ? DirectoryRule.FOREVER : UnitFormat.parseDuration(text);
+  }
+
+  private static String text(Duration time) {
+    return time.equals(DirectoryRule.FOREVER) ? FOREVER : UnitFormat.format(time);
+  }
+}

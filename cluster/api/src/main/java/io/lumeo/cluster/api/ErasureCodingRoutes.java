@@ -1,0 +1,78 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Master REST routes for erasure coding status and fragment repair.
+public record ErasureCodingRoutes(BlockingClusterClient calls) {
+  private static final int PAGE_FILES = 1000;
+
+  /// The files with missing data. Repair starts automatically.
+  ///
+  /// @param rebuildable files with missing fragments that can be rebuilt from the others
+  /// @param unavailable files, erasure-coded or not, that currently cannot be read or rebuilt
+  /// @param next the `after` value for the next page; 0 on the last page
+  record RecoverabilityReport(List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
+
+  public List<ApiRoute> routes() {
+    return List.of(
+        SnakeCaseJson.route(
+            "GET",
+            "/api/v1/erasure-coding",
+            "Get erasure coding status, overhead and pending segments.",
+            ErasureCodingStatus.class,
+            _ -> calls.callLeader(new FileRequest.GetErasureCodingStatus())),
+        SnakeCaseJson.route(
+            "POST",
+            "/api/v1/erasure-coding/seal",
+            "Seal partially filled segments so that they can be erasure-coded.",
+            ErasureCodingStatus.class,
+            _ -> seal()),
+        SnakeCaseJson.route(
+            "POST",
+            "/api/v1/chunks/{id}/ec-repair",
+            "Verify a fragment and rebuild its damaged blocks from the others.",
+            FileRequest.RepairFragmentReply.class,
+            request -> repair(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))),
+        SnakeCaseJson.route(
+                "POST",
+                "/api/v1/recovery/erasure-code",
+                "List the files that can and cannot be rebuilt from their fragments.",
+                RecoverabilityReport.class,
+                request -> recoverable(request.number("after", 0, Long.MAX_VALUE, 0)))
+            .withQuery("after", "The 'next' value of the previous page."));
+  }
+
+  private ErasureCodingStatus seal() throws IOException {
+    calls.callLeader(new FileRequest.SealForEncoding());
+    return calls.callLeader(new FileRequest.GetErasureCodingStatus());
+  }
+
+  private FileRequest.RepairFragmentReply repair(long pid) throws IOException {
+    return calls.callLeader(new FileRequest.RepairFragment(pid));
+  }
+
+  private RecoverabilityReport recoverable(long after) throws IOException {
+    var rebuildable = new ArrayList<FileHealth>();
+    var unavailable = new ArrayList<FileHealth>();
+    long next = after;
+    do {
+      var page = calls.callLeader(new FileRequest.ListUnhealthyFiles(next));
+      for (var file : page.files()) {
+        if (file.state() == FileHealth.State.UNAVAILABLE) {
+          unavailable.add(file);
+        } else if (!file.missingFragments().isEmpty()) {
+          rebuildable.add(file);
+        }
+      }
+      next = page.next();
+    } while (next != 0 && rebuildable.size() + unavailable.size() < PAGE_FILES);
+    return new RecoverabilityReport(rebuildable, unavailable, next);
+  }
+}

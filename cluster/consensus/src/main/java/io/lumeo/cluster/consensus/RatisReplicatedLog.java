@@ -1,0 +1,518 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.ExitUtils;
+import org.jspecify.annotations.Nullable;
+
+/// The masters' replicated log, backed by an embedded Apache Ratis server. Confined to the event
+/// loop, except for opening and closing.
+final class RatisReplicatedLog implements ConsensusProvider.Log {
+  private static final System.Logger LOG = System.getLogger(RatisReplicatedLog.class.getName());
+  private static final byte[] NO_COMMAND = {};
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
+
+  /// A member counts as unresponsive after this many election timeouts.
+  private static final int UNRESPONSIVE_TIMEOUTS = 4;
+
+  /// The retry interval for proposals that the [RaftLogSizeLimiter] defers.
+  private static final Duration RETRY_DELAY = Duration.ofMillis(10);
+
+  static {
+    ExitUtils.disableSystemExit(); // otherwise Ratis exits if its port is in use
+  }
+
+  private final EventLoop loop;
+  private final ConsensusProvider.Settings settings;
+  private final RaftPeerId self;
+  private final RaftGroupId group;
+  private final ClientId client = ClientId.randomId();
+  private final AtomicLong callIds = new AtomicLong();
+  private final ExecutorService handoffExecutor;
+  private final RatisStateMachineAdapter machine;
+  private final RaftLogSizeLimiter limiter;
+  private final RaftServer server;
+  private final RaftServer.Division division;
+  private volatile boolean running;
+
+  private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
+  private final List<CompletableFuture<Ack>> unconfirmed = new ArrayList<>();
+  private final ArrayDeque<Proposal> deferred = new ArrayDeque<>();
+  private boolean retrying;
+  private boolean reclaiming;
+  private boolean confirming;
+  private long bytesSinceSnapshot;
+
+  @SuppressWarnings("ArrayRecordComponent") // it is never compared
+  private record Proposal(byte[] command, CompletableFuture<Object> result) {}
+
+  private RatisReplicatedLog(
+      EventLoop loop, NodeCredentials credentials, ConsensusProvider.Settings settings, StateMachine state)
+      throws IOException {
+    this.loop = loop;
+    this.settings = settings;
+    self = RaftPeerId.valueOf(credentials.peer().id());
+    group = RaftGroupId.valueOf(UUID.fromString(credentials.clusterUuid()));
+    handoffExecutor =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name(self + "-raft").factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    machine = new RatisStateMachineAdapter(this::runOnLoop, state, new RaftEventHandler());
+    limiter = new RaftLogSizeLimiter(settings.maxLogBytes(), this::division, () -> runOnLoop(this::reclaimLogSpace));
+    server =
+        RaftServer.newBuilder()
+            .setServerId(self)
+            .setGroup(
+                RaftGroup.valueOf(
+                    group, RaftMembership.toPeers(RaftMembership.readInitial(settings.directory()))))
+            .setStateMachine(machine)
+            .setProperties(RatisSettings.properties(settings))
+            .setParameters(RatisSettings.parameters(credentials, limiter))
+            .setOption(RaftStorage.StartupOption.RECOVER)
+            .build();
+    division = server.getDivision(group);
+  }
+
+  /// See [ConsensusProvider#open].
+  static RatisReplicatedLog open(
+      EventLoop loop, NodeCredentials credentials, ConsensusProvider.Settings settings, StateMachine state)
+      throws IOException {
+    var manifest = new RaftDirectoryManifest(settings.directory());
+    manifest.verify();
+    Files.createDirectories(settings.directory());
+    manifest.recordRunning(credentials.clusterUuid());
+    var log = new RatisReplicatedLog(loop, credentials, settings, state);
+    try {
+      log.server.start();
+      manifest.recordRunning(credentials.clusterUuid()); // on the first start, the files exist only now
+    } catch (IOException | RuntimeException e) {
+      log.close();
+      throw startupError(settings, e);
+    }
+    log.running = true;
+    return log;
+  }
+
+  @Override
+  public CompletableFuture<Object> propose(byte[] command) {
+    if (command.length > MAX_COMMAND_BYTES) {
+      throw new IllegalArgumentException(
+          "command of %d bytes exceeds the limit of %d bytes".formatted(command.length, MAX_COMMAND_BYTES));
+    }
+    var proposal = new Proposal(command, new CompletableFuture<>());
+    deferred.add(proposal);
+    if (!retrying) {
+      submitDeferred();
+    }
+    return proposal.result();
+  }
+
+  /// Commits an empty entry; callers that arrive while one is in flight share the next. Ratis's
+  /// linearizable reads are not sufficient: they skip the heartbeat round if one has already
+  /// succeeded at the same commit index, so an idle, partitioned leader would keep confirming.
+  @Override
+  public CompletableFuture<Ack> confirmLeadership() {
+    var result = new CompletableFuture<Ack>();
+    unconfirmed.add(result);
+    confirmWaiting();
+    return result;
+  }
+
+  @Override
+  public long leaderTerm() {
+    // Order matters: the term can only have increased since the role was read.
+    boolean isLeader = running && division.getInfo().isLeaderReady();
+    long term = division.getInfo().getCurrentTerm();
+    return isLeader && machine.getLastAppliedTermIndex().getTerm() == term ? term : 0;
+  }
+
+  @Override
+  public RaftStatus status() {
+    var info = division.getInfo();
+    var leader = info.getLeaderId();
+    return new RaftStatus(
+        self.toString(),
+        leader == null ? null : leader.toString(),
+        info.getCurrentTerm(),
+        Math.max(0, machine.getLastAppliedTermIndex().getIndex()),
+        members(),
+        unresponsiveMembers());
+  }
+
+  @Override
+  public List<RaftMember> voters() {
+    var configuration = division.getRaftConf();
+    return configuration.getPreviousPeers().isEmpty()
+        ? RaftMembership.fromPeers(configuration.getCurrentPeers())
+        : List.of();
+  }
+
+  @Override
+  public CompletableFuture<Ack> reconfigure(List<RaftMember> members) {
+    var known = members();
+    return loop.runBlocking(() -> {
+      for (var member : members) {
+        if (!known.contains(member)) {
+          RaftMembership.validate(member);
+        }
+      }
+      var request =
+          new SetConfigurationRequest(
+              client, self, group, callIds.incrementAndGet(), RaftMembership.toPeers(members));
+      try {
+        var reply = server.setConfiguration(request);
+        if (reply.isSuccess()) {
+          return Ack.OK;
+        }
+        throw reply.getException();
+      } catch (ReconfigurationInProgressException _) {
+        throw new ClusterException(
+            Code.BUSY, "another master membership change is in progress; try again when it has finished");
+      } catch (ReconfigurationTimeoutException _) {
+        throw new ClusterException(
+            Code.REFUSED,
+            "the new master has not caught up with the leader; check that it is running"
+                + " and that its Raft port is reachable");
+      } catch (IOException e) {
+        throw notLeader(e);
+      }
+    });
+  }
+
+  @Override
+  public Path snapshots() {
+    return machine.snapshotDirectory();
+  }
+
+  @Override
+  public void close() throws IOException {
+    boolean wasRunning = running;
+    running = false;
+    try (server) {
+      transferLeadership();
+    } finally {
+      handoffExecutor.shutdown();
+    }
+    if (wasRunning) {
+      new RaftDirectoryManifest(settings.directory()).recordShutdown();
+    }
+  }
+
+  /// The loop may run a task on the submitting thread, but Ratis threads hold locks and get
+  /// interrupted. They therefore submit through a dedicated thread, which preserves the order.
+  private void runOnLoop(Runnable task) {
+    handoffExecutor.execute(() -> loop.execute(task));
+  }
+
+  private RaftServer.Division division() {
+    return division;
+  }
+
+  private void submitDeferred() {
+    retrying = false;
+    while (!deferred.isEmpty() && !retrying) {
+      if (!running || !division.getInfo().isLeader()) {
+        var refused = deferred.remove();
+        runOnLoop(() -> refused.result().completeExceptionally(notLeader(null)));
+      } else if (limiter.admit(deferred.element().command())) {
+        submit(deferred.remove());
+      } else {
+        retrying = true;
+        loop.schedule(RETRY_DELAY, this::submitDeferred);
+      }
+    }
+  }
+
+  /// The proposal succeeds when its entry is applied.
+  private void submit(Proposal proposal) {
+    long callId = callIds.incrementAndGet();
+    proposals.put(callId, proposal.result());
+    var _ =
+        submit(callId, proposal.command())
+            .whenCompleteAsync(
+                (reply, thrown) -> {
+                  limiter.release(proposal.command());
+                  if (proposals.remove(callId) != null) {
+                    proposal
+                        .result()
+                        .completeExceptionally(
+                            notLeader(thrown == null ? reply.getException() : thrown));
+                  }
+                },
+                this::runOnLoop);
+  }
+
+  private CompletableFuture<RaftClientReply> submit(long callId, byte[] command) {
+    try {
+      return server.submitClientRequestAsync(
+          RaftClientRequest.newBuilder()
+              .setClientId(client)
+              .setServerId(self)
+              .setGroupId(group)
+              .setCallId(callId)
+              .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(command)))
+              .setType(RaftClientRequest.writeRequestType())
+              .build());
+    } catch (IOException | RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void confirmWaiting() {
+    if (confirming || unconfirmed.isEmpty()) {
+      return;
+    }
+    confirming = true;
+    var batch = List.copyOf(unconfirmed);
+    unconfirmed.clear();
+    loop.onComplete(
+        propose(NO_COMMAND),
+        _ -> finishConfirmation(batch, waiter -> waiter.complete(Ack.OK)),
+        failure -> finishConfirmation(batch, waiter -> waiter.completeExceptionally(failure)));
+  }
+
+  private void finishConfirmation(
+      List<CompletableFuture<Ack>> batch, Consumer<CompletableFuture<Ack>> completion) {
+    confirming = false;
+    batch.forEach(completion);
+    confirmWaiting();
+  }
+
+  private List<RaftMember> members() {
+    return RaftMembership.fromPeers(division.getRaftConf().getCurrentPeers());
+  }
+
+  private List<String> unresponsiveMembers() {
+    if (!division.getInfo().isLeader()) {
+      return List.of();
+    }
+    long limitMillis = UNRESPONSIVE_TIMEOUTS * settings.electionTimeout().toMillis();
+    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .filter(follower -> follower.getLastRpcElapsedTimeMs() > limitMillis)
+        .map(follower -> follower.getId().getId().toStringUtf8())
+        .sorted()
+        .toList();
+  }
+
+  private ClusterException notLeader(@Nullable Throwable cause) {
+    LOG.log(Level.DEBUG, "Ratis rejected a request", cause);
+    var leader = division.getInfo().getLeaderId();
+    var peer =
+        leader == null || leader.equals(self) ? null : division.getRaftConf().getPeer(leader);
+    return peer == null
+        ? new ClusterException(
+            Code.NOT_LEADER,
+            ("%s is not the leader and cannot find one; check that a majority of the"
+                + " masters is running").formatted(self))
+        : new ClusterException(
+            Code.NOT_LEADER,
+            "%s is not the leader; the leader is %s".formatted(self, leader),
+            peer.getClientAddress());
+  }
+
+  /// Saves the followers an election timeout. If the transfer fails, they hold a normal election.
+  private void transferLeadership() {
+    if (!division.getInfo().isLeader()) {
+      return;
+    }
+    var successor =
+        division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+            .filter(each -> each.getLastRpcElapsedTimeMs() < settings.electionTimeout().toMillis())
+            .min(Comparator.comparingLong(each -> each.getLastRpcElapsedTimeMs()))
+            .map(follower -> RaftPeerId.valueOf(follower.getId().getId()));
+    if (successor.isEmpty()) {
+      return;
+    }
+    try {
+      var reply =
+          server.transferLeadership(
+              new TransferLeadershipRequest(
+                  client,
+                  self,
+                  group,
+                  callIds.incrementAndGet(),
+                  successor.get(),
+                  2 * settings.firstElectionTimeout().toMillis()));
+      if (!reply.isSuccess()) {
+        throw reply.getException();
+      }
+      LOG.log(Level.INFO, "transferred leadership to {0}", successor.get());
+    } catch (IOException e) {
+      LOG.log(Level.INFO, "cannot transfer leadership: {0}", e.getMessage());
+    }
+  }
+
+  @Override
+  public CompletableFuture<Long> compact() {
+    bytesSinceSnapshot = 0;
+    var request =
+        SnapshotManagementRequest.newCreate(
+            client, self, group, callIds.incrementAndGet(), SNAPSHOT_TIMEOUT.toMillis());
+    return loop.runBlocking(() -> {
+      var reply = server.snapshotManagement(request);
+      if (!reply.isSuccess()) {
+        throw new ClusterException(
+            ClusterException.Code.BUSY,
+            "cannot take a snapshot (%s); try again later".formatted(reply.getException()));
+      }
+      if (reply.getLogIndex() < 0) {
+        throw new ClusterException(
+            ClusterException.Code.FAILED,
+            "cannot write the snapshot; see the master's log for details");
+      }
+      return reply.getLogIndex();
+    });
+  }
+
+  private void snapshotIfDue() {
+    if (running && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
+      loop.onComplete(
+          compact(),
+          _ -> {},
+          failure -> LOG.log(Level.WARNING, "cannot compact the Raft log: {0}", failure.getMessage()));
+    }
+  }
+
+  /// Ratis purges the log only after a new snapshot, but the previous one may already cover enough.
+  private void reclaimLogSpace() {
+    if (running && !reclaiming) {
+      reclaiming = true;
+      loop.onComplete(
+          compact().thenCompose(index -> loop.runBlocking(() -> purge(index))),
+          _ -> reclaiming = false,
+          failure -> {
+            reclaiming = false;
+            LOG.log(
+                Level.WARNING,
+                "the Raft log is full and is waiting for a snapshot: {0}",
+                failure.getMessage());
+          });
+    }
+  }
+
+  /// @param snapshotIndex 0 if there is no snapshot yet
+  private Ack purge(long snapshotIndex) {
+    if (running && snapshotIndex > 0) {
+      var _ = division.getRaftLog().purge(snapshotIndex); // Ratis logs a failure
+    }
+    return Ack.OK;
+  }
+
+  private static IOException startupError(ConsensusProvider.Settings settings, Exception failure) {
+    Throwable cause = failure;
+    while (!(cause instanceof StorageException) && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    if (cause instanceof ChecksumException) {
+      return new StorageException.Damaged(
+          "the log in %s is damaged: %s".formatted(settings.directory(), cause.getMessage()));
+    }
+    return cause instanceof StorageException known
+        ? known
+        : new IOException(
+            "cannot start Raft in %s on port %d: %s"
+                .formatted(settings.directory(), settings.listen().getPort(), cause.getMessage()),
+            failure);
+  }
+
+  private final class RaftEventHandler implements RatisStateMachineAdapter.RaftEventListener {
+    @Override
+    public void onApplied(ClientId proposer, long callId, Object result, int sizeBytes) {
+      var proposal = proposer.equals(client) ? proposals.remove(callId) : null;
+      if (proposal != null) {
+        proposal.complete(result);
+      }
+      bytesSinceSnapshot += sizeBytes;
+      snapshotIfDue();
+    }
+
+    /// Operators also search the log for the Chinese phrase.
+    @Override
+    public void onLeaderChanged(String leader) {
+      if (!leader.equals(self.toString())) {
+        LOG.log(Level.INFO, "heartbeat from the leader {0} (收到心跳)", leader);
+      }
+    }
+
+    @Override
+    public void onSnapshotFinished(@Nullable IOException failure) {
+      limiter.setSnapshotsFailing(failure != null);
+      if (failure != null) {
+        LOG.log(
+            Level.ERROR,
+            "cannot write a snapshot, so the Raft log will keep growing: {0}",
+            failure.toString());
+      }
+    }
+
+    @Override
+    public void onLogFailed(Throwable cause) {
+      if (running) {
+        settings
+            .onFailure()
+            .accept(
+                new IOException("cannot write the Raft log: " + cause.getMessage(), cause));
+      }
+    }
+
+    /// Ratis shuts down when it learns, as a candidate or leader, that it is no longer a member.
+    @Override
+    public void onStopped() {
+      if (!running) {
+        return;
+      }
+      running = false;
+      if (division.getInfo().isCandidate() || division.getRaftConf().getPeer(self) == null) {
+        LOG.log(Level.WARNING, "{0} was removed from the masters; it can be stopped", self);
+      } else {
+        settings.onFailure().accept(new IllegalStateException("the Raft server has shut down"));
+      }
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// Loads the replica headers from the disks at startup.
+final class ReplicaLoader {
+  private record StoredReplica(long pid, AsyncDisk disk, ReplicaHeader header) {}
+
+  private ReplicaLoader() {}
+
+  /// Fills the table. An unreadable disk is taken offline.
+  static CompletableFuture<Ack> load(ReplicaTable table, ExtentGeometry geometry) {
+    return AsyncSteps.mapConcurrently(table.disks(), ReplicaLoader::list)
+        .thenCompose(lists -> keepNewest(table, geometry, lists.stream().flatMap(List::stream)));
+  }
+
+  /// Flushes first: data that a killed process left in the cache must not be reported as durable.
+  private static CompletableFuture<List<StoredReplica>> list(AsyncDisk disk) {
+    CompletableFuture<List<StoredReplica>> listed =
+        disk.read(store -> {
+          disk.flushNow(store);
+          var found = new ArrayList<StoredReplica>();
+          for (var entry : new TreeMap<>(store.headers()).entrySet()) {
+            long pid = entry.getKey();
+            found.add(new StoredReplica(pid, disk, ReplicaHeader.decode(pid, entry.getValue())));
+          }
+          return found;
+        });
+    return AsyncSteps.recover(listed, failure -> takeOffline(disk, failure, List.of()));
+  }
+
+  private static CompletableFuture<Ack> keepNewest(
+      ReplicaTable table, ExtentGeometry geometry, Stream<StoredReplica> all) {
+    var outdated = new ArrayList<StoredReplica>();
+    var newestFirst = Comparator.comparing(StoredReplica::header, ReplicaHeader.OLDER_FIRST.reversed());
+    for (var found : all.sorted(newestFirst).toList()) {
+      var replica = table.getOrCreate(found.pid());
+      if (replica.isPresent()) {
+        outdated.add(found);
+      } else {
+        replica.heldBlocks = geometry.extentBlocks(); // an upper bound until it is counted
+        table.put(replica, found.disk(), found.header());
+      }
+    }
+    return AsyncSteps.mapConcurrently(outdated, ReplicaLoader::delete).thenApply(_ -> Ack.OK);
+  }
+
+  private static CompletableFuture<Ack> delete(StoredReplica copy) {
+    return AsyncSteps.recover(
+        copy.disk().applyDurably(store -> store.delete(copy.pid())),
+        failure -> takeOffline(copy.disk(), failure, Ack.OK));
+  }
+
+  private static <T> CompletableFuture<T> takeOffline(
+      AsyncDisk disk, ClusterException failure, T fallback) {
+    if (failure.code() != Code.UNREACHABLE) { // else the datanode is being stopped
+      disk.takeOffline(String.valueOf(failure.getMessage()));
+    }
+    return completedFuture(fallback);
+  }
+}

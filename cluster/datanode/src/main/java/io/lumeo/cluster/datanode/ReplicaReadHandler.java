@@ -1,0 +1,162 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
+import io.lumeo.cluster.protocol.DatanodeRequest.BlockBitmap;
+import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
+import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
+import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
+import io.lumeo.cluster.protocol.DatanodeRequest.Read;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import java.lang.foreign.MemorySegment;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.BitSet;
+import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Handles read-only requests from gateways and from resyncing datanodes.
+final class ReplicaReadHandler {
+  static final DataReply NO_BYTES = new DataReply(MemorySegment.ofArray(new byte[0]));
+
+  private final EventLoop loop;
+  private final ExtentGeometry geometry;
+  private final ReplicaTable table;
+  private final ReplicaScrubber scrubber;
+
+  ReplicaReadHandler(EventLoop loop, ExtentGeometry geometry, ReplicaTable table, ReplicaScrubber scrubber) {
+    this.loop = loop;
+    this.geometry = geometry;
+    this.table = table;
+    this.scrubber = scrubber;
+  }
+
+  CompletableFuture<DataReply> read(Read read) throws ClusterException {
+    return readValidated(
+        read.pid(),
+        read.generation(),
+        read.sequence(),
+        replica ->
+            read.lengthBytes() == 0
+                ? completedFuture(NO_BYTES)
+                : readBytes(replica, read.offset(), read.lengthBytes(), null));
+  }
+
+  CompletableFuture<BlockBitmap> allocation(GetAllocation request) throws ClusterException {
+    return readValidated(request.pid(), request.generation(), request.sequence(), LocalReplica::mappedBlocks)
+        .thenApply(BlockBitmap::of);
+  }
+
+  CompletableFuture<BlockBitmap> difference(DiffExtents request) throws ClusterException {
+    return readClosed(
+            request.pid(),
+            request.generation(),
+            one -> readClosed(request.otherPid(), request.otherGeneration(), other -> unshared(one, other)))
+        .thenApply(BlockBitmap::of);
+  }
+
+  /// Takes the cursor first, so that concurrent changes are reported again next time.
+  CompletableFuture<ChangedBlocksReply> changedBlocks(GetChangedBlocks request) throws ClusterException {
+    return readClosed(
+        request.pid(),
+        request.generation(),
+        replica -> {
+          if (replica.changeTracker == null) {
+            replica.changeTracker = new ChangedBlockTracker(loop.random().nextLong(), geometry);
+          }
+          var cursor = replica.changeTracker.cursor(loop.nanos());
+          var changed = replica.changeTracker.since(request.since());
+          return replica
+              .mappedBlocks()
+              .thenApply(mapped ->
+                  new ChangedBlocksReply(cursor, BlockBitmap.of(mapped), changed, replica.header().label()));
+        });
+  }
+
+  CompletableFuture<DataReply> fetch(FetchBlock request) throws ClusterException {
+    long offset = (long) request.block() * geometry.blockBytes();
+    return readClosed(
+        request.pid(),
+        request.generation(),
+        replica -> readBytes(replica, offset, geometry.blockBytes(), request.sha256()));
+  }
+
+  static String sha256(byte[] bytes) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every JDK has SHA-256", e);
+    }
+  }
+
+  /// Checks before and after `read` that the replica matches the request.
+  private <T> CompletableFuture<T> readValidated(
+      long pid, long generation, long sequence, AsyncSteps.AsyncFunction<LocalReplica, T> read)
+      throws ClusterException {
+    if (sequence == DatanodeRequest.CLOSED) {
+      return readClosed(pid, generation, read);
+    }
+    var session = table.session(pid, generation);
+    return AsyncSteps.then(
+        AsyncSteps.then(session.awaitApplied(sequence), _ -> read.begin(session.replica())),
+        value -> {
+          var _ = table.session(pid, generation);
+          return completedFuture(value);
+        });
+  }
+
+  private <T> CompletableFuture<T> readClosed(
+      long pid, long generation, AsyncSteps.AsyncFunction<LocalReplica, T> read) throws ClusterException {
+    var replica = table.requireComplete(pid, generation);
+    long resets = replica.resets();
+    return AsyncSteps.then(
+        read.begin(replica),
+        value -> {
+          if (replica.resets() != resets) {
+            throw replica.supersededError(replica.commandIndex());
+          }
+          return completedFuture(value);
+        });
+  }
+
+  private CompletableFuture<DataReply> readBytes(
+      LocalReplica replica, long offset, int lengthBytes, @Nullable String unlessSha256) {
+    CompletableFuture<DataReply> read =
+        replica.read(store -> {
+          var bytes = new byte[lengthBytes];
+          store.read(replica.pid, offset, MemorySegment.ofArray(bytes));
+          return unlessSha256 != null && unlessSha256.equals(sha256(bytes))
+              ? NO_BYTES
+              : new DataReply(MemorySegment.ofArray(bytes));
+        });
+    return AsyncSteps.recover(
+        read,
+        Code.DAMAGED,
+        damage -> {
+          scrubber.verifyRange(replica, offset, lengthBytes);
+          throw damage;
+        });
+  }
+
+  /// On two disks nothing is shared.
+  private static CompletableFuture<BitSet> unshared(LocalReplica one, LocalReplica other) {
+    if (one.disk().equals(other.disk())) {
+      return one.disk().read(store -> store.unsharedBlocks(one.pid, other.pid));
+    }
+    return one.mappedBlocks()
+        .thenCombine(
+            other.mappedBlocks(),
+            (either, theirs) -> {
+              either.or(theirs);
+              return either;
+            });
+  }
+}

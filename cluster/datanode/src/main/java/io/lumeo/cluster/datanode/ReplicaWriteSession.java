@@ -1,0 +1,292 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
+import io.lumeo.cluster.protocol.DatanodeRequest.Write;
+import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// A gateway's write session on one replica in one generation. It applies each change exactly once,
+/// in sequence order.
+final class ReplicaWriteSession {
+  /// The maximum number of changes that may wait for a missing earlier one.
+  private static final int REORDER_LIMIT = 256;
+
+  /// The batch size limit, which bounds the latency of the first change.
+  private static final long BATCH_BYTES = 2 << 20;
+
+  private final Context context;
+  private final LocalReplica replica;
+  private final long generation;
+  private final TreeMap<Long, Mutation> unapplied = new TreeMap<>();
+  private final TreeMap<Long, CompletableFuture<Ack>> waiting = new TreeMap<>();
+
+  /// All changes up to this sequence number have arrived.
+  private long received;
+
+  private long applied;
+  private long recountedFor;
+  private long movedFor;
+  private boolean queued;
+  private boolean gapTimerActive;
+  private boolean replaying;
+  private boolean torn;
+  private @Nullable ClusterException refusal;
+
+  /// Dependencies shared by all sessions of a datanode.
+  ///
+  /// @param gapTimeout how long a request waits for a missing earlier change
+  record Context(
+      EventLoop loop,
+      ReplicaTable table,
+      ReplicaMover mover,
+      ThickSpaceReserver reservations,
+      ReplicaScrubber scrubber,
+      Duration gapTimeout) {}
+
+  /// The number of applied changes and the failure that stopped the batch, if any.
+  private record BatchResult(int count, @Nullable StorageException failure) {}
+
+  ReplicaWriteSession(Context context, LocalReplica replica, long generation, boolean replaying) {
+    this.context = context;
+    this.replica = replica;
+    this.generation = generation;
+    this.replaying = replaying;
+  }
+
+  LocalReplica replica() {
+    return replica;
+  }
+
+  boolean hasGeneration(long expected) {
+    return expected == generation;
+  }
+
+  /// Null if replicas at the same position may still differ.
+  @Nullable SessionPosition position() {
+    return replaying || torn ? null : new SessionPosition(generation, applied);
+  }
+
+  CompletableFuture<Ack> submit(Mutation change) throws ClusterException {
+    long sequence = change.sequence();
+    if (sequence > received && refusal == null) {
+      if (sequence - received > REORDER_LIMIT) {
+        throw outOfOrder();
+      }
+      unapplied.putIfAbsent(sequence, change);
+      while (unapplied.containsKey(received + 1)) {
+        received++;
+      }
+      queue();
+    }
+    return wantsFlush(change) ? flush(sequence) : awaitApplied(sequence);
+  }
+
+  CompletableFuture<Ack> flush(long sequence) {
+    return awaitApplied(sequence)
+        .thenCompose(_ -> {
+          replaying = false;
+          return replica.flush();
+        });
+  }
+
+  /// Completes when the changes up to `sequence` are applied.
+  CompletableFuture<Ack> awaitApplied(long sequence) {
+    if (sequence <= applied) {
+      return AsyncSteps.done();
+    } else if (refusal != null) {
+      return failedFuture(refusal);
+    }
+    var reached = waiting.computeIfAbsent(sequence, _ -> new CompletableFuture<>());
+    startGapTimer();
+    return reached;
+  }
+
+  /// Permanently rejects all unapplied changes.
+  void end(ClusterException cause) {
+    refusal = cause;
+    rejectAfter(applied, cause);
+  }
+
+  static long lengthBytes(Mutation change) {
+    return switch (change) {
+      case Write write -> write.data().byteSize();
+      case WriteZeroes zero -> zero.lengthBytes();
+    };
+  }
+
+  private void queue() {
+    if (!queued && refusal == null && received > applied) {
+      queued = true;
+      context.loop().onComplete(replica.queue.submit(this::applyBatch), _ -> requeue(), this::onBatchFailure);
+    }
+  }
+
+  private void requeue() {
+    queued = false;
+    queue();
+  }
+
+  private void onBatchFailure(ClusterException cause) {
+    torn = true;
+    end(cause);
+  }
+
+  /// Applies all ready changes in one worker call. If all of them request a flush, the same call
+  /// flushes, which saves two thread handoffs.
+  private CompletableFuture<Ack> applyBatch() {
+    if (refusal != null) {
+      return AsyncSteps.done();
+    }
+    var batch = nextBatch();
+    boolean flush = batch.stream().allMatch(ReplicaWriteSession::wantsFlush);
+    var disk = replica.disk();
+    var claim = context.reservations().claim(disk, replica.header().thin(), touchedBlocks(batch));
+    return claim
+        .change(store -> {
+          var outcome = apply(store, batch, claim);
+          if (flush) {
+            disk.flushNow(store);
+          }
+          return outcome;
+        })
+        .thenCompose(outcome -> {
+          replica.onChanged(flush);
+          batch.forEach(
+              change -> context.table().onChanged(replica, change.offset(), lengthBytes(change)));
+          if (batch.stream().anyMatch(ReplicaWriteSession::punches)) {
+            context.table().onPunched(replica);
+          }
+          advance(outcome.count());
+          if (claim.isExceeded() && recountedFor != applied + 1) {
+            recountedFor = applied + 1;
+            return context.reservations().recount(); // and the change is tried again
+          }
+          return outcome.failure() == null
+              ? AsyncSteps.done()
+              : onRejected(batch.get(outcome.count()), ClusterException.of(outcome.failure()));
+        });
+  }
+
+  private List<Mutation> nextBatch() {
+    var batch = new ArrayList<Mutation>();
+    long bytes = 0;
+    for (var change : unapplied.headMap(received, true).values()) {
+      batch.add(change);
+      bytes += lengthBytes(change);
+      if (bytes >= BATCH_BYTES) {
+        break;
+      }
+    }
+    return batch;
+  }
+
+  private long touchedBlocks(List<Mutation> batch) {
+    long blocks = 0;
+    for (var change : batch) {
+      long touched = context.reservations().blocks(change.offset(), lengthBytes(change));
+      blocks += punches(change) ? Math.min(2, touched) : touched; // only its edges are written
+    }
+    return blocks;
+  }
+
+  private static BatchResult apply(ExtentStore store, List<Mutation> batch, ThickSpaceReserver.SpaceClaim claim)
+      throws IOException {
+    for (int i = 0; i < batch.size(); i++) {
+      try {
+        var change = batch.get(i);
+        claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
+        switch (change) {
+          case Write write -> store.write(write.pid(), write.offset(), write.data());
+          case WriteZeroes zero -> store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
+        }
+      } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
+        return new BatchResult(i, e);
+      }
+    }
+    return new BatchResult(batch.size(), null);
+  }
+
+  private void advance(int count) {
+    applied += count;
+    unapplied.headMap(applied, true).clear();
+    while (!waiting.isEmpty() && waiting.firstKey() <= applied) {
+      waiting.pollFirstEntry().getValue().complete(Ack.OK);
+    }
+  }
+
+  /// A change that ran out of space is retried once on another disk.
+  private CompletableFuture<Ack> onRejected(Mutation change, ClusterException cause) {
+    if (cause.code() == Code.DAMAGED) {
+      context.scrubber().verifyRange(replica, change.offset(), lengthBytes(change));
+      return failedFuture(cause);
+    }
+    boolean first = movedFor != change.sequence();
+    movedFor = change.sequence();
+    var moved =
+        first ? context.mover().moveToFreeDisk(replica, lengthBytes(change)) : completedFuture(false);
+    return moved.thenApply(hasSpace -> {
+      if (!hasSpace && refusal == null) {
+        end(cause);
+      }
+      return Ack.OK;
+    });
+  }
+
+  /// If a sequence gap persists, rejects the later requests so that they are resent.
+  private void startGapTimer() {
+    if (gapTimerActive || waiting.higherKey(received) == null) {
+      return;
+    }
+    gapTimerActive = true;
+    long before = received;
+    context
+        .loop()
+        .schedule(
+            context.gapTimeout(),
+            () -> {
+              gapTimerActive = false;
+              if (received == before) {
+                rejectAfter(received, outOfOrder());
+              }
+              startGapTimer();
+            });
+  }
+
+  private void rejectAfter(long sequence, ClusterException cause) {
+    unapplied.tailMap(sequence, false).clear();
+    var refused = List.copyOf(waiting.tailMap(sequence, false).values());
+    waiting.tailMap(sequence, false).clear();
+    refused.forEach(waiter -> waiter.completeExceptionally(cause));
+  }
+
+  private static boolean punches(Mutation change) {
+    return change instanceof WriteZeroes zero && zero.punch();
+  }
+
+  private static boolean wantsFlush(Mutation change) {
+    return change instanceof Write write && write.flush();
+  }
+
+  private ClusterException outOfOrder() {
+    return new ClusterException(
+        Code.OUT_OF_ORDER,
+        "change %d of extent %d is missing; resend it and all later changes"
+            .formatted(received + 1, replica.pid));
+  }
+}

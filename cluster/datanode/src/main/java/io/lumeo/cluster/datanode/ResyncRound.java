@@ -1,0 +1,405 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
+import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
+import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
+import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/// One resync pass that makes a replica equal to its sources. Each candidate block is requested
+/// with its local hash and is transferred only if it differs.
+final class ResyncRound {
+  private static final System.Logger LOG = System.getLogger(ResyncRound.class.getName());
+
+  /// The maximum number of blocks in flight.
+  private static final int WINDOW = 8;
+
+  private final Context context;
+  private final LocalReplica replica;
+  private final Resync command;
+  private final int blockBytes;
+  private final List<String> sources;
+
+  /// Blocks that the next round must compare even if they are unchanged on the first source.
+  private final BitSet unverified = new BitSet();
+
+  private BitSet localMapped = new BitSet();
+  private BitSet sourceMapped = new BitSet();
+  private CompletableFuture<ResyncProgress> pendingReply = new CompletableFuture<>();
+  private boolean polled;
+  private boolean limited;
+  private long lastPollNanos;
+  private long copiedBytes;
+  private long remainingBytes;
+  private boolean stillDamaged;
+  private boolean ended;
+  private boolean completionReported;
+  private @Nullable ClusterException failure;
+
+  /// Dependencies shared by all resyncs of a datanode.
+  record Context(
+      EventLoop loop,
+      RpcTransport network,
+      Datanode.Settings settings,
+      ReplicaTable table,
+      ReplicaMover mover,
+      ThickSpaceReserver reservations,
+      AsyncRateLimiter limit,
+      LongAdder copiedBytes) {}
+
+  ResyncRound(Context context, LocalReplica replica, Resync command) {
+    this.context = context;
+    this.replica = replica;
+    this.command = command;
+    this.blockBytes = context.settings().geometry().blockBytes();
+    this.sources = new ArrayList<>(command.sources());
+    this.lastPollNanos = context.loop().nanos();
+    this.remainingBytes = context.settings().geometry().extentBytes();
+  }
+
+  static ResyncRound finished(Context context, LocalReplica replica, Resync command) {
+    var round = new ResyncRound(context, replica, command);
+    round.remainingBytes = 0;
+    round.ended = true;
+    return round;
+  }
+
+  void start() {
+    if (command.mode() == ResyncMode.RECONCILE) {
+      replica.baseline = null;
+    } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {
+      sources.addFirst(replica.baseline.source());
+    }
+    context.loop().onComplete(AsyncSteps.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
+  }
+
+  /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
+  /// the next poll restarts the round.
+  CompletableFuture<ResyncProgress> poll(Resync request) {
+    lastPollNanos = context.loop().nanos();
+    // A round that never had a limit must not lift that of the others.
+    if (limited || request.bytesPerSecond() > 0) {
+      context.limit().setRate(request.bytesPerSecond());
+    }
+    limited = request.bytesPerSecond() > 0;
+    var next = pendingReply;
+    if (ended) {
+      reply();
+    } else if (!polled) {
+      polled = true;
+      var pollTimeout = context.settings().timings().heartbeat().multipliedBy(2);
+      context.loop().schedule(pollTimeout, this::replyIfPolled);
+    }
+    return next;
+  }
+
+  boolean isCompletionReported() {
+    return completionReported;
+  }
+
+  /// Ends the round; a null cause means success.
+  void end(@Nullable ClusterException cause) {
+    if (!ended) {
+      ended = true;
+      failure = cause;
+      replyIfPolled();
+    }
+  }
+
+  private void replyIfPolled() {
+    if (polled) {
+      reply();
+    }
+  }
+
+  private void reply() {
+    var future = pendingReply;
+    pendingReply = new CompletableFuture<>();
+    polled = false;
+    completionReported = ended;
+    if (failure == null) {
+      future.complete(new ResyncProgress(ended, copiedBytes, remainingBytes));
+      return;
+    }
+    if (equals(replica.resync)) {
+      replica.resync = null;
+    }
+    future.completeExceptionally(failure);
+  }
+
+  /// Queries the first source, dropping it on failure if the mode allows that.
+  private CompletableFuture<ChangedBlocksReply> fetchChangedBlocks() {
+    var source = sources.getFirst();
+    var baseline = replica.baseline;
+    var since = baseline != null && baseline.source().equals(source) ? baseline.cursor() : null;
+    return AsyncSteps.recover(
+        call(source, new GetChangedBlocks(replica.pid, command.generation(), since)),
+        cause -> {
+          dropSource(source, cause);
+          return fetchChangedBlocks();
+        });
+  }
+
+  private CompletableFuture<Ack> copy(ChangedBlocksReply changes) throws ClusterException {
+    checkActive();
+    var first = sources.getFirst();
+    sourceMapped = changes.mapped().toBitSet();
+    return AsyncSteps.then(
+        replica.mappedBlocks(),
+        mapped -> {
+          checkActive();
+          localMapped = mapped;
+          var blocks = candidates(changes);
+          remainingBytes = (long) blocks.cardinality() * blockBytes;
+          var queue = blocks.stream().iterator();
+          return AsyncSteps.mapConcurrently(Collections.nCopies(WINDOW, queue), shared -> runWorker(shared, first))
+              .thenCompose(_ -> replica.queue.submit(() -> finish(first, changes)));
+        });
+  }
+
+  private BitSet candidates(ChangedBlocksReply changes) {
+    var blocks = (BitSet) localMapped.clone();
+    blocks.or(sourceMapped);
+    if (changes.changed() == null || replica.baseline == null) {
+      replica.baseline = null;
+    } else {
+      var changed = changes.changed().toBitSet();
+      changed.or(replica.baseline.unverified());
+      blocks.and(changed);
+    }
+    return blocks;
+  }
+
+  private CompletableFuture<Ack> runWorker(Iterator<Integer> blocks, String first) {
+    var worked =
+        AsyncSteps.forEachSequentially(
+            blocks,
+            block ->
+                copyBlock(block, first)
+                    .thenApply(done -> {
+                      remainingBytes -= blockBytes;
+                      return done;
+                    }));
+    return AsyncSteps.recover(
+        worked,
+        cause -> {
+          end(cause);
+          throw cause;
+        });
+  }
+
+  private CompletableFuture<Ack> copyBlock(int block, String first) throws ClusterException {
+    checkActive();
+    if (!sourceMapped.get(block)) {
+      return change(block, () -> punch(block));
+    }
+    var choice = new ArrayList<>(command.mode() == ResyncMode.PRECOPY ? List.of(first) : sources);
+    if (command.mode() == ResyncMode.FINAL) {
+      Collections.rotate(choice, block);
+    }
+    return AsyncSteps.then(digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
+  }
+
+  /// Empty for a hole or a damaged block.
+  private CompletableFuture<Optional<String>> digest(int block) {
+    if (!localMapped.get(block)) {
+      return completedFuture(Optional.empty());
+    }
+    var geometry = context.settings().geometry();
+    return replica.read(store ->
+        Optional.ofNullable(ExtentBlockReader.read(store, geometry, replica.pid, block))
+            .map(ReplicaReadHandler::sha256));
+  }
+
+  private CompletableFuture<Ack> fetch(
+      int block, Optional<String> localHash, Iterator<String> choice, String first)
+      throws ClusterException {
+    checkActive();
+    boolean damagedHere = localHash.isEmpty() && localMapped.get(block);
+    if (!choice.hasNext()) {
+      return unreadable(block, damagedHere);
+    }
+    var source = choice.next();
+    if (source.equals(context.settings().address())) {
+      return damagedHere ? fetch(block, localHash, choice, first) : AsyncSteps.done();
+    }
+    if (!source.equals(first)) {
+      unverified.set(block);
+    }
+    return AsyncSteps.then(
+        fetchFrom(source, new FetchBlock(replica.pid, command.generation(), block, localHash.orElse(null))),
+        data ->
+            data.isPresent()
+                ? write(block, data.get().bytes())
+                : fetch(block, localHash, choice, first));
+  }
+
+  /// Empty if the next source is to be tried.
+  private CompletableFuture<Optional<DataReply>> fetchFrom(String source, FetchBlock fetch) {
+    return AsyncSteps.recover(
+        call(source, fetch).thenApply(Optional::of),
+        cause -> {
+          if (cause.code() != Code.DAMAGED) {
+            if (command.mode() == ResyncMode.PRECOPY) {
+              throw copyError(source, cause);
+            }
+            dropSource(source, cause);
+          }
+          return completedFuture(Optional.empty());
+        });
+  }
+
+  /// A block that is lost everywhere must not keep the rest of an extent from being recovered.
+  private CompletableFuture<Ack> unreadable(int block, boolean damagedHere)
+      throws ClusterException {
+    if (command.mode() == ResyncMode.FINAL || (command.mode() == ResyncMode.RECONCILE && !damagedHere)) {
+      throw new ClusterException(
+          Code.DAMAGED,
+          ("no source can read block %d of extent %d; bring a replica back online or"
+              + " overwrite the block")
+              .formatted(block, replica.pid));
+    }
+    unverified.set(block);
+    stillDamaged = true;
+    return AsyncSteps.done();
+  }
+
+  /// Reconciled replicas must all use the same source, so they must not skip one.
+  private void dropSource(String source, ClusterException cause) throws ClusterException {
+    sources.remove(source);
+    if (command.mode() == ResyncMode.RECONCILE || sources.isEmpty()) {
+      throw copyError(source, cause);
+    }
+  }
+
+  /// Hides the source's error code, which the master would attribute to this replica.
+  private ClusterException copyError(String source, ClusterException cause) {
+    return new ClusterException(
+        Code.BUSY,
+        "cannot copy extent %d from %s: %s".formatted(replica.pid, source, cause.getMessage()));
+  }
+
+  private CompletableFuture<Ack> write(int block, MemorySegment bytes) {
+    if (bytes.byteSize() == 0) {
+      return AsyncSteps.done();
+    }
+    copiedBytes += blockBytes;
+    context.copiedBytes().add(blockBytes);
+    var permit = limited ? context.limit().acquire(blockBytes) : AsyncSteps.done();
+    return change(block, () -> store(block, bytes)).thenCompose(_ -> permit);
+  }
+
+  private CompletableFuture<Ack> punch(int block) {
+    return replica
+        .disk()
+        .apply(store -> store.zero(replica.pid, offset(block), blockBytes, true))
+        .whenComplete((_, _) -> context.table().onPunched(replica));
+  }
+
+  private CompletableFuture<Ack> store(int block, MemorySegment bytes) {
+    return context
+        .reservations()
+        .changeBlock(
+            replica.disk(),
+            replica.header().thin(),
+            replica.pid,
+            offset(block),
+            store -> store.write(replica.pid, offset(block), bytes));
+  }
+
+  private CompletableFuture<Ack> change(int block, AsyncSteps.AsyncSupplier<Ack> action) {
+    return replica.queue.submit(() ->
+        AsyncSteps.recover(
+            apply(block, action),
+            Code.NO_SPACE,
+            full ->
+                AsyncSteps.then(
+                    context.mover().moveToFreeDisk(replica, remainingBytes),
+                    moved -> moved ? apply(block, action) : failedFuture(full))));
+  }
+
+  private CompletableFuture<Ack> apply(int block, AsyncSteps.AsyncSupplier<Ack> action)
+      throws ClusterException {
+    checkActive();
+    replica.position = null;
+    return action
+        .begin()
+        .whenComplete((_, _) -> {
+          replica.onChanged(false);
+          context.table().onChanged(replica, offset(block), blockBytes);
+        });
+  }
+
+  /// The content is durable before the header says that it is complete.
+  private CompletableFuture<Ack> finish(String first, ChangedBlocksReply changes) throws ClusterException {
+    checkActive();
+    context.table().recountDependents(replica);
+    if (command.mode() != ResyncMode.RECONCILE) {
+      replica.position = null;
+      replica.baseline = new LocalReplica.Baseline(first, changes.cursor(), unverified);
+    }
+    var before = replica.header();
+    var after =
+        switch (command.mode()) {
+          case PRECOPY -> before;
+          case FINAL ->
+              before
+                  .withState(ReplicaState.COMPLETE)
+                  .withGeneration(command.generation())
+                  .withLabel(changes.label());
+          case RECONCILE ->
+              before.withState(stillDamaged ? ReplicaState.DAMAGED : ReplicaState.COMPLETE);
+        };
+    return replica
+        .flush()
+        .thenCompose(
+            _ -> after.equals(before) ? AsyncSteps.done() : context.table().storeHeader(replica, after))
+        .thenApply(done -> {
+          if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
+            LOG.log(Level.INFO, "extent " + replica.pid + " was repaired from another replica");
+          }
+          return done;
+        });
+  }
+
+  private void checkActive() throws ClusterException {
+    long idleNanos = context.loop().nanos() - lastPollNanos;
+    if (ended || idleNanos > context.settings().timings().down().toNanos()) {
+      throw new ClusterException(
+          Code.BUSY,
+          "the resync of extent %d was canceled because the master stopped polling it; retry"
+              .formatted(replica.pid));
+    }
+  }
+
+  private <R extends Record> CompletableFuture<R> call(String source, ClusterRequest<R> request) {
+    return context.network().call(source, request, context.settings().timings().suspect());
+  }
+
+  private long offset(int block) {
+    return (long) block * blockBytes;
+  }
+}

@@ -1,0 +1,147 @@
+package io.lumeo.cluster.datanode;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+
+/// Prevents thin replicas from using space that is reserved for thick extents.
+///
+/// A thick replica reserves space on its own disk. One that the masters have placed here but not
+/// yet created needs a full extent on any disk.
+final class ThickSpaceReserver {
+  private static final long UNLIMITED = Long.MAX_VALUE;
+
+  private final ExtentGeometry geometry;
+  private final ReplicaTable table;
+  private final ReplicaBlockCounter counts;
+  private long masterReservedBytes;
+
+  ThickSpaceReserver(ExtentGeometry geometry, ReplicaTable table, ReplicaBlockCounter counts) {
+    this.geometry = geometry;
+    this.table = table;
+    this.counts = counts;
+  }
+
+  /// Sets the space that the masters have reserved here for existing and future thick extents.
+  void setReservedBytes(long reservedBytes) {
+    masterReservedBytes = reservedBytes;
+  }
+
+  /// The space available to a replica on a disk where it has no reservation.
+  long availableBytes(AsyncDisk disk, boolean thin) {
+    return Math.max(0, spareBytes(disk) - (thin ? incomingBytes(disk) : 0));
+  }
+
+  /// Claims space for up to `blocks` new blocks, or as much as is available.
+  SpaceClaim claim(AsyncDisk disk, boolean thin, long blocks) {
+    if (!thin) {
+      return new SpaceClaim(disk, 0, UNLIMITED);
+    }
+    long incomingBytes = incomingBytes(disk);
+    long availableBlocks = Math.max(0, spareBytes(disk) - incomingBytes) / geometry.blockBytes();
+    return blocks <= availableBlocks || incomingBytes + unfilledBytes(disk) == 0
+        ? new SpaceClaim(disk, blocks, UNLIMITED)
+        : new SpaceClaim(disk, availableBlocks, availableBlocks);
+  }
+
+  /// Changes one block if space is available.
+  CompletableFuture<Ack> changeBlock(
+      AsyncDisk disk, boolean thin, long pid, long offset, AsyncDisk.StoreAction action) {
+    var claim = claim(disk, thin, 1);
+    return claim.change(store -> {
+      claim.consume(store, pid, offset, geometry.blockBytes(), false);
+      action.run(store);
+      return Ack.OK;
+    });
+  }
+
+  /// Recounts blocks. Until then, new data of thick replicas counts as both used and reserved.
+  CompletableFuture<Ack> recount() {
+    return counts.refresh();
+  }
+
+  /// How many blocks a range touches.
+  long blocks(long offset, long lengthBytes) {
+    return Math.ceilDiv(offset + lengthBytes, geometry.blockBytes())
+        - offset / geometry.blockBytes();
+  }
+
+  /// Disk space claimed for one store call.
+  final class SpaceClaim {
+    private final AsyncDisk disk;
+    private final long blocks;
+    private long leftBlocks;
+    private boolean exceeded;
+
+    private SpaceClaim(AsyncDisk disk, long blocks, long leftBlocks) {
+      this.disk = disk;
+      this.blocks = blocks;
+      this.leftBlocks = leftBlocks;
+      table.usage(disk).claimedBlocks += blocks;
+    }
+
+    /// Runs the call and releases the claim. Called once.
+    <T> CompletableFuture<T> change(AsyncDisk.StoreCall<T> call) {
+      return disk.change(call).whenComplete((_, _) -> table.usage(disk).claimedBlocks -= blocks);
+    }
+
+    /// Called within the store call before each change. Reads mappings only when space is low.
+    void consume(ExtentStore store, long pid, long offset, long lengthBytes, boolean punch)
+        throws IOException {
+      if (leftBlocks == UNLIMITED) {
+        return;
+      }
+      long needed = store.blocksNeeded(pid, offset, lengthBytes, punch);
+      if (needed > leftBlocks) {
+        disk.flushNow(store); // ends the sharing of blocks whose other owner is gone
+        needed = store.blocksNeeded(pid, offset, lengthBytes, punch);
+      }
+      if (needed > leftBlocks) {
+        exceeded = true;
+        throw new StorageException.OutOfSpace(
+            ("disk %s is full except for space reserved for thick volumes; delete unneeded"
+                + " data or add a disk")
+                .formatted(disk.name()));
+      }
+      leftBlocks -= needed;
+    }
+
+    /// Whether it has refused a change.
+    boolean isExceeded() {
+      return exceeded;
+    }
+  }
+
+  /// The reserved but unused space of the thick replicas on a disk.
+  private long unfilledBytes(AsyncDisk disk) {
+    var usage = table.usage(disk);
+    return usage.thickReplicas * geometry.extentBytes() - usage.thickBlocks * geometry.blockBytes();
+  }
+
+  /// Negative if the thick replicas on the disk do not fit, and some will have to move.
+  private long spareBytes(AsyncDisk disk) {
+    return disk.freeBytes()
+        - unfilledBytes(disk)
+        - table.usage(disk).claimedBlocks * geometry.blockBytes();
+  }
+
+  /// The space that a disk must keep for future thick extents that do not fit on other disks.
+  private long incomingBytes(AsyncDisk disk) {
+    long extentBytes = geometry.extentBytes();
+    long absentBytes = masterReservedBytes;
+    long elsewhereBytes = 0;
+    for (var other : table.disks()) {
+      absentBytes -= table.usage(other).thickReplicas * extentBytes;
+      if (other.isOnline() && !other.equals(disk)) {
+        long spareBytes = spareBytes(other);
+        long minBytes = -table.usage(other).thickReplicas * extentBytes;
+        elsewhereBytes +=
+            Math.max(minBytes, Math.floorDiv(spareBytes, extentBytes) * extentBytes);
+      }
+    }
+    return Math.max(0, Math.max(0, absentBytes) - elsewhereBytes);
+  }
+}

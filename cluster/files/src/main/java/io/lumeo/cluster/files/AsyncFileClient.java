@@ -1,0 +1,149 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// An asynchronous client for the files of a cluster; [ClusterFileStore] is the blocking form. Results
+/// fail with a [io.lumeo.cluster.protocol.ClusterException].
+///
+/// Confined to the event loop.
+public final class AsyncFileClient {
+  private static final Logger LOG = System.getLogger(AsyncFileClient.class.getName());
+
+  private final FileClientContext context;
+  private final Gateway gateway;
+  private final SegmentReader reader;
+  private final SegmentCompactor compactor;
+  private final Map<RedundancyPolicy, SegmentWriter> writers = new LinkedHashMap<>();
+  private @Nullable CompletableFuture<FileRequest.RuleList> rules;
+  private long rulesNanos;
+  private boolean stopped;
+
+  /// Creates a client. May be called from any thread.
+  ///
+  /// @param gateway must use the same loop and settings, and serve no other file client
+  public AsyncFileClient(EventLoop loop, RpcTransport network, Gateway gateway, Gateway.Settings settings) {
+    this.gateway = gateway;
+    context =
+        new FileClientContext(
+            loop,
+            network,
+            gateway.masters(),
+            settings.host(),
+            settings.geometry(),
+            settings.timings());
+    reader = new SegmentReader(context);
+    compactor = new SegmentCompactor(context, reader, this::writer);
+  }
+
+  public <R extends Record> CompletableFuture<R> call(FileRequest<R> request) {
+    return context.callMaster(request);
+  }
+
+  /// Applies a change. After `UNREACHABLE` or `NOT_LEADER` the outcome is unknown.
+  public CompletableFuture<FileRequest.ChangeReply> change(FileChange change) {
+    var changed = context.change(change);
+    return change instanceof FileChange.SetRule
+            || change instanceof FileChange.RemoveRule
+            || change instanceof FileChange.EnableVersioning
+            || change instanceof FileChange.EndVersioning
+        ? FileClientContext.andFinally(changed, () -> rules = null)
+        : changed;
+  }
+
+  /// The rule for a path, as it was at most two heartbeats ago.
+  public CompletableFuture<DirectoryRule> rule(String path) {
+    long now = context.loop().nanos();
+    if (rules == null
+        || rules.isCompletedExceptionally()
+        || now - rulesNanos > 2 * context.timings().heartbeat().toNanos()) {
+      rules = context.callMaster(new FileRequest.ListRules());
+      rulesNanos = now;
+    }
+    return rules.thenApply(all -> DirectoryRule.of(path, all.rules()));
+  }
+
+  public PendingUpload newUpload() {
+    return new PendingUpload(context, this::writer);
+  }
+
+  public FileVersionReader reader(long version) {
+    return new FileVersionReader(context, reader, version);
+  }
+
+  /// Compacts one sparse segment. Returns false if there is none.
+  public CompletableFuture<Boolean> compactOne() {
+    return compactor.compactOne();
+  }
+
+  /// Rewrites all live data of a segment from intact replicas or fragments. This repairs
+  /// [silent][FileDefect#silent] corruption for all files in the segment.
+  public CompletableFuture<Ack> rewrite(long segment) {
+    return compactor.evacuate(segment);
+  }
+
+  /// Compacts sparse segments in the background until [#stop].
+  public void scheduleCompaction() {
+    context.loop().schedule(context.timings().scan(), this::compactNext);
+  }
+
+  /// Releases the open segments once their spans are committed. Later writes allocate others.
+  public CompletableFuture<Ack> release() {
+    return FileClientContext.all(writers.values().stream().map(SegmentWriter::release).toList());
+  }
+
+  public void stop() {
+    stopped = true;
+  }
+
+  CompletableFuture<MemorySegment> read(SpanChunk chunk) {
+    return reader.read(chunk);
+  }
+
+  EventLoop loop() {
+    return context.loop();
+  }
+
+  ExtentGeometry geometry() {
+    return context.geometry();
+  }
+
+  private void compactNext() {
+    if (stopped) {
+      return;
+    }
+    context
+        .loop()
+        .onComplete(
+            compactOne(),
+            found -> {
+              if (found) {
+                compactNext();
+              } else {
+                scheduleCompaction();
+              }
+            },
+            failure -> {
+              LOG.log(Level.DEBUG, "compaction failed and will be retried", failure);
+              scheduleCompaction();
+            });
+  }
+
+  private SegmentWriter writer(RedundancyPolicy redundancy) {
+    return writers.computeIfAbsent(redundancy, _ -> new SegmentWriter(context, gateway, redundancy));
+  }
+}

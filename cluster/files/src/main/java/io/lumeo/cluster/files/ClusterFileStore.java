@@ -1,0 +1,512 @@
+package io.lumeo.cluster.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.SerialEventLoop;
+import io.lumeo.cluster.network.TlsRpcTransport;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The [VersionedFileStore] of a cluster: a blocking wrapper around [AsyncFileClient]. An upload uses up to 24
+/// MiB of memory and a download up to 12 MiB. Thread-safe.
+public final class ClusterFileStore implements VersionedFileStore, Closeable {
+  private static final System.Logger LOG = System.getLogger(ClusterFileStore.class.getName());
+
+  /// The maximum time that cleanup blocks a caller. The masters clean up the rest later.
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+
+  private final AsyncFileClient client;
+  private final EventLoopBridge bridge;
+  private final Runnable onClose;
+
+  /// Creates a store on the loop of a running gateway. Closing the store does not stop the loop.
+  public ClusterFileStore(AsyncFileClient client) {
+    this(client, () -> {});
+  }
+
+  private ClusterFileStore(AsyncFileClient client, Runnable onClose) {
+    this.client = client;
+    this.bridge = new EventLoopBridge(client.loop());
+    this.onClose = onClose;
+  }
+
+  /// Opens a store with an embedded gateway that does not listen, for commands and tests.
+  ///
+  /// @param admin supplies the credentials and masters; the caller closes it
+  /// @throws IOException if the cluster status cannot be fetched
+  public static ClusterFileStore open(AdminClient admin) throws IOException {
+    var status = admin.call(new AdminRequest.GetStatus(false));
+    var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
+    var settings =
+        new Gateway.Settings(
+            node, "", "", "", admin.masters(), status.geometry(), status.timings());
+    var bug = new CompletableFuture<Throwable>();
+    var loop = new SerialEventLoop("files", bug::complete);
+    var network = new TlsRpcTransport(loop, admin.credentials());
+    var gateway = new Gateway(loop, network, settings);
+    gateway.start();
+    var files =
+        new ClusterFileStore(
+            new AsyncFileClient(loop, network, gateway, settings),
+            () -> {
+              loop.close();
+              network.close();
+            });
+    var _ =
+        bug.thenAccept(thrown -> {
+          LOG.log(System.Logger.Level.ERROR, "the file client failed", thrown);
+          files.bridge.shutDown("the file client failed: " + thrown);
+        });
+    return files;
+  }
+
+  // Files
+
+  @Override
+  public FileVersion put(
+      String path,
+      InputStream body,
+      long expectedBytes,
+      Map<String, String> metadata,
+      FilePrecondition precondition)
+      throws IOException {
+    var sorted = new TreeMap<String, String>();
+    var stored =
+        store(
+            new UploadTarget(path, sorted, 0, 0),
+            body,
+            expectedBytes,
+            () -> {
+              sorted.putAll(metadata);
+              return content -> new FileChange.Put(path, content, sorted, precondition);
+            });
+    return createdVersion(stored.changed(), path, stored.sizeBytes(), stored.etag(), sorted);
+  }
+
+  @Override
+  public Optional<FileVersion> head(String path) throws IOException {
+    return Optional.ofNullable(call(new FileRequest.Head(path)).version());
+  }
+
+  @Override
+  public Optional<FileVersion> version(long id) throws IOException {
+    return Optional.ofNullable(call(new FileRequest.GetVersion(id, false)).version());
+  }
+
+  @Override
+  public InputStream read(FileVersion file, long offset, long lengthBytes) throws IOException {
+    if (offset < 0 || lengthBytes < 0 || offset > file.sizeBytes() - lengthBytes) {
+      throw new ClusterException(
+          Code.INVALID,
+          "range %d+%d is outside file %s of %d bytes"
+              .formatted(offset, lengthBytes, file.path(), file.sizeBytes()));
+    }
+    return new FileDownloadStream(bridge, reader(file), windowBytes(), offset, lengthBytes);
+  }
+
+  /// Verifies every replica of a file. Adjacent defects are merged.
+  ///
+  /// @param progress receives the number of bytes verified
+  /// @throws IOException if the file's data cannot be located or the thread is interrupted
+  public List<FileDefect> verify(FileVersion file, LongConsumer progress) throws IOException {
+    return verify(reader(file), 0, file.sizeBytes(), progress);
+  }
+
+  /// The result of [#repair].
+  ///
+  /// @param repaired the defects that a second read confirmed as repaired
+  /// @param failures the error for each segment that could not be rewritten or reread
+  public record RepairResult(List<FileDefect> repaired, SortedMap<Long, String> failures) {}
+
+  /// Repairs the [silent][FileDefect#silent] defects found by [#verify]; the masters repair the others. A
+  /// failed segment does not stop the rest.
+  ///
+  /// @param progress receives the rewritten and total numbers of segments
+  /// @throws IOException if the thread is interrupted
+  public RepairResult repair(FileVersion file, List<FileDefect> defects, BiConsumer<Long, Long> progress)
+      throws IOException {
+    var silent = defects.stream().filter(FileDefect::silent).toList();
+    var segments = silent.stream().map(FileDefect::segment).distinct().toList();
+    var repaired = new ArrayList<FileDefect>();
+    var failures = new TreeMap<Long, String>();
+    long done = 0;
+    for (long segment : segments) {
+      progress.accept(done++, (long) segments.size());
+      try {
+        bridge.call(() -> client.rewrite(segment));
+        for (var defect : silent) {
+          if (defect.segment() == segment && isRepaired(file, defect)) {
+            repaired.add(defect);
+          }
+        }
+      } catch (ClusterException e) {
+        failures.put(segment, String.valueOf(e.getMessage()));
+      }
+    }
+    return new RepairResult(repaired, failures);
+  }
+
+  private boolean isRepaired(FileVersion file, FileDefect defect) throws IOException {
+    var left = verify(reader(file), defect.position(), defect.position() + defect.lengthBytes(), _ -> {});
+    return left.stream().noneMatch(FileDefect::damaged);
+  }
+
+  @Override
+  public FilePage list(FileQuery query) throws IOException {
+    return call(new FileRequest.ListFiles(query, false));
+  }
+
+  @Override
+  public FileVersion copy(
+      long sourceId, String path, @Nullable Map<String, String> metadata, FilePrecondition precondition)
+      throws IOException {
+    var source = requireVersion(sourceId);
+    var sorted = metadata == null ? null : new TreeMap<>(metadata);
+    return createdVersion(
+        change(new FileChange.Copy(sourceId, path, sorted, precondition)),
+        path,
+        source.sizeBytes(),
+        source.etag(),
+        sorted == null ? source.metadata() : sorted);
+  }
+
+  @Override
+  public Optional<FileVersion> delete(String path, FilePrecondition precondition) throws IOException {
+    return Optional.ofNullable(change(new FileChange.Delete(path, precondition)).version());
+  }
+
+  @Override
+  public void purge(long id) throws IOException {
+    change(new FileChange.Purge(id));
+  }
+
+  @Override
+  public FileVersion restore(String path) throws IOException {
+    var changed = change(new FileChange.Restore(path));
+    var version = changed.version();
+    return version == null ? requireVersion(changed.id()) : version;
+  }
+
+  // Multipart uploads
+
+  @Override
+  public MultipartUpload beginUpload(String path, Map<String, String> metadata) throws IOException {
+    var sorted = new TreeMap<>(metadata);
+    var changed = change(new FileChange.BeginUpload(path, sorted));
+    return new MultipartUpload(changed.id(), path, changed.at(), sorted);
+  }
+
+  @Override
+  public MultipartUpload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
+      throws IOException {
+    var begun = requireUpload(upload);
+    var partChecksum = new StringBuilder();
+    var stored =
+        store(
+            new UploadTarget(begun.path(), begun.metadata(), upload, number),
+            body,
+            Long.MAX_VALUE,
+            () -> {
+              partChecksum.append(checksum.get());
+              return content -> new FileChange.PutPart(upload, number, content, partChecksum.toString());
+            });
+    var changed = stored.changed();
+    return new MultipartUpload.Part(
+        number, changed.id(), stored.sizeBytes(), stored.etag(), partChecksum.toString(), changed.at());
+  }
+
+  @Override
+  public Optional<MultipartUpload> upload(long id) throws IOException {
+    return Optional.ofNullable(call(new FileRequest.GetUpload(id, MultipartUpload.MAX_PARTS)).upload());
+  }
+
+  @Override
+  public List<MultipartUpload.Part> parts(long upload) throws IOException {
+    var parts = new ArrayList<MultipartUpload.Part>();
+    while (true) {
+      var page =
+          call(new FileRequest.GetUpload(upload, parts.isEmpty() ? 0 : parts.getLast().number()));
+      if (page.upload() == null) {
+        throw MultipartUpload.notFound(upload);
+      }
+      if (!parts.addAll(page.parts())) {
+        return parts;
+      }
+    }
+  }
+
+  @Override
+  public List<MultipartUpload> uploads(String prefix, String afterPath, long afterId, int limit)
+      throws IOException {
+    return call(new FileRequest.ListUploads(prefix, afterPath, afterId, limit)).uploads();
+  }
+
+  @Override
+  public FileVersion completeUpload(
+      long upload,
+      List<MultipartUpload.Part> parts,
+      Map<String, String> moreMetadata,
+      FilePrecondition precondition)
+      throws IOException {
+    var begun = requireUpload(upload);
+    var etag = EtagCalculator.ofParts(parts);
+    var complete =
+        new FileChange.CompleteUpload(
+            upload,
+            parts.stream().map(MultipartUpload.Part::number).toList(),
+            parts.stream().mapToLong(MultipartUpload.Part::id).sum(),
+            etag,
+            new TreeMap<>(moreMetadata),
+            precondition);
+    long sizeBytes = parts.stream().mapToLong(MultipartUpload.Part::sizeBytes).sum();
+    var metadata = new TreeMap<>(begun.metadata());
+    metadata.putAll(moreMetadata);
+    return createdVersion(change(complete), begun.path(), sizeBytes, etag, metadata);
+  }
+
+  @Override
+  public void abortUpload(long upload) throws IOException {
+    change(new FileChange.AbortUpload(upload, false));
+  }
+
+  // Rules and properties
+
+  @Override
+  public List<DirectoryRule> rules() throws IOException {
+    return call(new FileRequest.ListRules()).rules();
+  }
+
+  @Override
+  public void setRule(DirectoryRule rule) throws IOException {
+    change(new FileChange.SetRule(rule));
+  }
+
+  @Override
+  public void removeRule(String prefix) throws IOException {
+    change(new FileChange.RemoveRule(prefix));
+  }
+
+  @Override
+  public long enableVersioning(String bucket) throws IOException {
+    return change(new FileChange.EnableVersioning(bucket)).id();
+  }
+
+  @Override
+  public void endVersioning(String bucket) throws IOException {
+    change(new FileChange.EndVersioning(bucket));
+  }
+
+  @Override
+  public Optional<String> property(String key) throws IOException {
+    return Optional.ofNullable(call(new FileRequest.GetProperty(key)).value());
+  }
+
+  @Override
+  public SortedMap<String, String> properties(String prefix) throws IOException {
+    var values = new TreeMap<String, String>();
+    for (var from = prefix; from != null; ) {
+      var page = call(new FileRequest.ListProperties(prefix, from, Integer.MAX_VALUE));
+      values.putAll(page.values());
+      from = page.next();
+    }
+    return values;
+  }
+
+  @Override
+  public void setProperty(String key, @Nullable String expected, @Nullable String value)
+      throws IOException {
+    change(new FileChange.SetProperty(key, expected, value));
+  }
+
+  // Space
+
+  /// Returns the usage totals of all files.
+  ///
+  /// @throws IOException if no leader responds
+  public FileTotals totals() throws IOException {
+    return call(new FileRequest.GetTotals());
+  }
+
+  /// Collects garbage now, and compacts the segments that no gateway is compacting.
+  ///
+  /// @param progress receives the compacted and total numbers of segments
+  /// @throws IOException if no leader responds or compaction fails
+  public FileTotals collect(BiConsumer<Long, Long> progress) throws IOException {
+    bridge.call(client::release);
+    long sparse = call(new FileRequest.Collect()).sparseSegments();
+    for (long done = 1; bridge.call(client::compactOne); done++) {
+      progress.accept(done, sparse);
+    }
+    return call(new FileRequest.Collect());
+  }
+
+  /// Releases the segments and fails pending calls.
+  @Override
+  public void close() {
+    cleanUp(() -> {
+      client.stop();
+      return client.release();
+    });
+    bridge.shutDown("the file client is closed");
+    onClose.run();
+  }
+
+  private List<FileDefect> verify(FileVersionReader reader, long from, long end, LongConsumer progress)
+      throws IOException {
+    var defects = new ArrayList<FileDefect>();
+    for (long done = from; done < end; ) {
+      long position = done;
+      int length = (int) Math.min(windowBytes(), end - done);
+      bridge.call(() -> reader.check(position, length)).stream()
+          .sorted(Comparator.comparingLong(FileDefect::position).thenComparing(FileDefect::node))
+          .forEach(defect -> defect.addTo(defects));
+      done += length;
+      progress.accept(done);
+    }
+    return defects;
+  }
+
+  ExtentGeometry geometry() {
+    return client.geometry();
+  }
+
+  MemorySegment read(SpanChunk chunk) throws IOException {
+    return bridge.call(() -> client.read(chunk));
+  }
+
+  private record UploadResult(FileRequest.ChangeReply changed, long sizeBytes, String etag) {}
+
+  /// Pipelines reading, writing and flushing of spans. Reads one byte ahead, so that the last span
+  /// is never empty and its header can hold the file name.
+  private UploadResult store(
+      UploadTarget name,
+      InputStream body,
+      long expectedBytes,
+      Supplier<Function<FileChange.UploadContent, FileChange>> atEnd)
+      throws IOException {
+    var redundancy = bridge.call(() -> client.rule(name.path())).redundancy();
+    var pendingUpload = bridge.call(() -> completedFuture(client.newUpload()));
+    var digest = EtagCalculator.digest();
+    int spanBytes = FileSpan.maxBytes(client.geometry());
+    CompletableFuture<?> earlier = completedFuture(Ack.OK);
+    CompletableFuture<?> appended = earlier;
+    long sizeBytes = 0;
+    var in = new PushbackInputStream(body);
+    try {
+      while (true) {
+        var bytes = read(in, spanBytes, Math.max(expectedBytes, sizeBytes) >= spanBytes);
+        digest.update(bytes.asByteBuffer());
+        sizeBytes += bytes.byteSize();
+        var kept = redundancy.forFileSize(Math.max(expectedBytes, sizeBytes));
+        int next = bytes.byteSize() < spanBytes ? -1 : in.read();
+        var _ = EventLoopBridge.await(earlier);
+        if (next < 0) {
+          var etag = EtagCalculator.of(digest);
+          var change = atEnd.get();
+          return new UploadResult(
+              bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change)), sizeBytes, etag);
+        }
+        earlier = appended;
+        in.unread(next);
+        appended = bridge.start(() -> pendingUpload.append(bytes, kept));
+      }
+    } catch (IOException | RuntimeException e) {
+      var last = CompletableFuture.allOf(earlier, appended).handle((_, _) -> Ack.OK);
+      cleanUp(() -> last.thenComposeAsync(_ -> pendingUpload.discard(), client.loop()));
+      throw e;
+    }
+  }
+
+  /// Reads up to `spanBytes`, without allocating a full span for a small file or intermediate
+  /// buffers for a large one.
+  private static MemorySegment read(InputStream body, int spanBytes, boolean large)
+      throws IOException {
+    if (!large) {
+      return MemorySegment.ofArray(body.readNBytes(spanBytes));
+    }
+    var span = new byte[spanBytes];
+    return MemorySegment.ofArray(span).asSlice(0, body.readNBytes(span, 0, spanBytes));
+  }
+
+  /// Waits also on a thread that was interrupted, as by Ctrl-C.
+  private void cleanUp(Supplier<CompletableFuture<Ack>> work) {
+    bridge
+        .start(work)
+        .exceptionally(_ -> Ack.OK)
+        .completeOnTimeout(Ack.OK, CLEANUP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
+  }
+
+  /// The masters no longer know a version that was replaced immediately.
+  private static FileVersion createdVersion(
+      FileRequest.ChangeReply changed,
+      String path,
+      long sizeBytes,
+      String etag,
+      SortedMap<String, String> metadata) {
+    return Objects.requireNonNullElse(
+        changed.version(),
+        new FileVersion(changed.id(), path, sizeBytes, changed.at(), etag, metadata, false, false));
+  }
+
+  private FileVersion requireVersion(long id) throws IOException {
+    return version(id).orElseThrow(() -> FileVersion.notFound(id));
+  }
+
+  private MultipartUpload requireUpload(long id) throws IOException {
+    return upload(id).orElseThrow(() -> MultipartUpload.notFound(id));
+  }
+
+  private FileVersionReader reader(FileVersion file) throws IOException {
+    return bridge.call(() -> completedFuture(client.reader(file.id())));
+  }
+
+  private int windowBytes() {
+    return 4 * FileSpan.chunkBytes(client.geometry());
+  }
+
+  private <R extends Record> R call(FileRequest<R> request) throws IOException {
+    return bridge.call(() -> client.call(request));
+  }
+
+  private FileRequest.ChangeReply change(FileChange change) throws IOException {
+    return bridge.call(() -> client.change(change));
+  }
+}

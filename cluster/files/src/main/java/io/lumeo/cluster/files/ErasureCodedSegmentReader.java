@@ -1,0 +1,115 @@
+package io.lumeo.cluster.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.erasure.StripeRowCheck;
+import io.lumeo.cluster.erasure.StripeReader;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Stripe;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Reads erasure-coded segments for [SegmentReader].
+final class ErasureCodedSegmentReader {
+  private record Row(Stripe stripe, int number) {}
+
+  private final StripeReader stripes;
+  private final int blockBytes;
+
+  /// Neighboring chunks are checked concurrently and share rows.
+  private final Map<Row, CompletableFuture<StripeRowCheck>> checking = new HashMap<>();
+
+  ErasureCodedSegmentReader(FileClientContext context) {
+    stripes =
+        new StripeReader(context.loop(), context.network(), context.geometry(), context.timings());
+    blockBytes = context.geometry().blockBytes();
+  }
+
+  CompletableFuture<MemorySegment> read(SpanChunk chunk, Stripe stripe) {
+    return FileClientContext.recover(
+            stripes.read(stripe, chunk.offset(), chunk.lengthBytes()),
+            failure ->
+                unreadable(
+                    chunk, failure.code() == Code.DAMAGED, String.valueOf(failure.getMessage())))
+        .thenCompose(
+            bytes -> chunk.matches(bytes) ? completedFuture(bytes) : readWithout(chunk, stripe, 0));
+  }
+
+  /// Reads every fragment, parity too.
+  CompletableFuture<List<FileDefect>> check(SpanChunk chunk, Stripe stripe) {
+    var defects = new LinkedHashSet<FileDefect>();
+    for (var fragment : stripe.fragments()) {
+      if (fragment.current().isEmpty()) {
+        defects.add(FileDefect.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
+      }
+    }
+    var checks = new ArrayList<CompletableFuture<?>>();
+    int rowBytes = stripe.data() * blockBytes;
+    int last = (chunk.offset() + chunk.lengthBytes() - 1) / rowBytes;
+    for (int row = chunk.offset() / rowBytes; row <= last; row++) {
+      checks.add(
+          check(new Row(stripe, row))
+              .thenAccept(found -> defects.addAll(defects(chunk, stripe, found))));
+    }
+    checks.add(
+        FileClientContext.recover(
+            read(chunk, stripe).thenApply(_ -> false),
+            failure -> {
+              boolean damaged = failure.code() == Code.DAMAGED;
+              return completedFuture(
+                  defects.add(FileDefect.of(chunk, "", damaged, "too few intact fragments to read this range")));
+            }));
+    return FileClientContext.all(checks).thenApply(_ -> List.copyOf(defects));
+  }
+
+  /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
+  private CompletableFuture<MemorySegment> readWithout(SpanChunk chunk, Stripe stripe, int suspect) {
+    if (suspect == stripe.fragments().size()) {
+      return unreadable(chunk, true, "its fragments do not match the uploaded data");
+    }
+    var read = stripes.read(stripe.withoutFragment(suspect), chunk.offset(), chunk.lengthBytes());
+    return FileClientContext.recover(read.thenApply(chunk::matches), _ -> completedFuture(false))
+        .thenCompose(right -> right ? read : readWithout(chunk, stripe, suspect + 1));
+  }
+
+  private CompletableFuture<StripeRowCheck> check(Row row) {
+    var running = checking.computeIfAbsent(row, _ -> stripes.check(row.stripe(), row.number()));
+    return FileClientContext.andFinally(running, () -> checking.remove(row, running));
+  }
+
+  private static List<FileDefect> defects(SpanChunk chunk, Stripe stripe, StripeRowCheck found) {
+    var defects = new ArrayList<FileDefect>();
+    for (var unread : found.readFailures()) {
+      boolean damaged = unread.failure().code() == Code.DAMAGED;
+      var problem = name(stripe, unread.fragment()) + (damaged ? " is damaged" : " cannot be read");
+      defects.add(FileDefect.of(chunk, unread.node(), damaged, problem));
+    }
+    if (!found.consistent()) {
+      defects.add(FileDefect.ofSilentDamage(chunk, "", "the fragments are inconsistent"));
+    }
+    return defects;
+  }
+
+  private static String name(Stripe stripe, int fragment) {
+    return "fragment %d of %s (extent %d)"
+        .formatted(fragment + 1, stripe.code(), stripe.fragments().get(fragment).pid());
+  }
+
+  private static CompletableFuture<MemorySegment> unreadable(
+      SpanChunk chunk, boolean damaged, String reason) {
+    return ClusterException.failure(
+        damaged ? Code.DAMAGED : Code.FAILED,
+        "cannot read segment %d at file offset %d: %s; %s"
+            .formatted(
+                chunk.segment().id(),
+                chunk.position(),
+                reason,
+                damaged ? "upload the file again" : "start the datanodes that are down"));
+  }
+}

@@ -1,0 +1,60 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.EventLoop;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Lets other threads start work on an event loop, and wait for it. Thread-safe.
+final class EventLoopBridge {
+  private final EventLoop loop;
+  private final Map<Object, CompletableFuture<?>> unfinished = new ConcurrentHashMap<>();
+  private volatile @Nullable ClusterException ended;
+
+  EventLoopBridge(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  <T> T call(Supplier<CompletableFuture<T>> work) throws IOException {
+    return await(start(work));
+  }
+
+  <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> work) {
+    var result = new CompletableFuture<T>();
+    var key = new Object();
+    unfinished.put(key, result);
+    var _ = result.whenComplete((_, _) -> unfinished.remove(key));
+    var failure = ended;
+    if (failure == null) {
+      loop.execute(() -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+    } else {
+      result.completeExceptionally(failure);
+    }
+    return result;
+  }
+
+  /// Fails all pending and future calls because the loop has stopped.
+  void shutDown(String reason) {
+    var failure = new ClusterException(Code.UNREACHABLE, reason);
+    ended = failure;
+    unfinished.values().forEach(result -> result.completeExceptionally(failure));
+  }
+
+  static <T> T await(CompletableFuture<T> result) throws IOException {
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      throw ClusterException.of(e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the cluster");
+    }
+  }
+}

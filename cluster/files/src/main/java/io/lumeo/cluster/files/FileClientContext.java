@@ -1,0 +1,93 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.files.FileChange;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Dependencies shared by the components of a [AsyncFileClient]. Confined to its loop.
+///
+/// @param host the local machine, whose replicas are read first
+record FileClientContext(
+    EventLoop loop,
+    RpcTransport network,
+    MasterClient masters,
+    String host,
+    ExtentGeometry geometry,
+    ClusterTimeouts timings) {
+  /// Sends a request to the leader, retrying through an election.
+  <R extends Record> CompletableFuture<R> callMaster(FileRequest<R> request) {
+    return masters.callHedged(
+        request, timings.heartbeat(), timings.down(), timings.down().multipliedBy(3));
+  }
+
+  CompletableFuture<FileRequest.ChangeReply> change(FileChange change) {
+    return callMaster(new FileRequest.ApplyChange(uniqueNumber(), change));
+  }
+
+  long uniqueNumber() {
+    return loop.random().nextLong(1, Long.MAX_VALUE);
+  }
+
+  CompletableFuture<Ack> sleep(Duration time) {
+    var result = new CompletableFuture<Ack>();
+    loop.schedule(time, () -> result.complete(Ack.OK));
+    return result;
+  }
+
+  /// Returns the result of `work`, or fails with `UNREACHABLE` after `limit`.
+  <T> CompletableFuture<T> withTimeout(Duration limit, String message, CompletableFuture<T> work) {
+    var result = new CompletableFuture<T>();
+    var timer =
+        loop.schedule(
+            limit,
+            () -> result.completeExceptionally(new ClusterException(Code.UNREACHABLE, message)));
+    loop.onComplete(andFinally(work, timer::cancel), result::complete, result::completeExceptionally);
+    return result;
+  }
+
+  /// Continues with `success` or `failure`, depending on the outcome of `first`.
+  <T> CompletableFuture<T> handle(
+      CompletableFuture<?> first,
+      Supplier<CompletableFuture<T>> success,
+      Function<ClusterException, CompletableFuture<T>> failure) {
+    var result = new CompletableFuture<T>();
+    loop.onComplete(
+        first,
+        _ -> loop.onComplete(success.get(), result::complete, result::completeExceptionally),
+        cause -> loop.onComplete(failure.apply(cause), result::complete, result::completeExceptionally));
+    return result;
+  }
+
+  /// Ignores the outcome of work whose failure is harmless.
+  void ignoreResult(CompletableFuture<?> work) {
+    loop.onComplete(work, _ -> {}, _ -> {});
+  }
+
+  /// Continues with `handler` if `future` fails.
+  static <T> CompletableFuture<T> recover(
+      CompletableFuture<T> future, Function<ClusterException, CompletableFuture<T>> handler) {
+    return future.exceptionallyCompose(thrown -> handler.apply(ClusterException.of(thrown)));
+  }
+
+  static <T> CompletableFuture<T> andFinally(CompletableFuture<T> future, Runnable action) {
+    return future.whenComplete((_, _) -> action.run());
+  }
+
+  /// Ends when all have, and fails if one has.
+  static CompletableFuture<Ack> all(List<? extends CompletableFuture<?>> parts) {
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> Ack.OK);
+  }
+}

@@ -1,0 +1,142 @@
+package io.lumeo.cluster.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.FileRequest;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Reads one version of a file. It asks the masters where its spans are, and asks again when they
+/// cannot be read there: repair, a rebalance or compaction may have moved them.
+///
+/// Results fail with `NOT_FOUND` once the version is purged and its bytes are gone. For use on the
+/// loop of its [AsyncFileClient].
+public final class FileVersionReader {
+  /// With backoff, the retries outlast a datanode restart.
+  private static final int RETRIES = 5;
+
+  private final FileClientContext context;
+  private final SegmentReader segments;
+  private final long version;
+
+  /// The page that the masters gave last, by position.
+  private final TreeMap<Long, SpanChunk> cachedChunks = new TreeMap<>();
+
+  FileVersionReader(FileClientContext context, SegmentReader segments, long version) {
+    this.context = context;
+    this.segments = segments;
+    this.version = version;
+  }
+
+  /// Reads a range of the file. Fails with `DAMAGED` if all replicas are corrupt, and with `FAILED`
+  /// if none responds for several seconds.
+  public CompletableFuture<byte[]> read(long position, int lengthBytes) {
+    var target = new byte[lengthBytes];
+    long end = position + lengthBytes;
+    return forEachChunk(
+            position,
+            end,
+            chunk ->
+                read(chunk, 0)
+                    .thenAccept(bytes -> {
+                      long from = Math.max(position, chunk.position());
+                      MemorySegment.copy(
+                          bytes,
+                          from - chunk.position(),
+                          MemorySegment.ofArray(target),
+                          from - position,
+                          Math.min(end, chunk.end()) - from);
+                    }))
+        .thenApply(_ -> target);
+  }
+
+  /// Verifies every replica of the chunks that start in a range, and returns the defects.
+  public CompletableFuture<List<FileDefect>> check(long position, int lengthBytes) {
+    var defects = new ArrayList<FileDefect>();
+    return forEachChunk(
+            position,
+            position + lengthBytes,
+            chunk ->
+                chunk.position() < position
+                    ? completedFuture(Ack.OK)
+                    : check(chunk).thenAccept(defects::addAll))
+        .thenApply(_ -> defects);
+  }
+
+  /// Applies `work` to all chunks of a range, concurrently within each page.
+  private CompletableFuture<Ack> forEachChunk(
+      long position, long end, Function<SpanChunk, CompletableFuture<?>> work) {
+    var begun = new ArrayList<CompletableFuture<?>>();
+    long at = position;
+    for (SpanChunk chunk; at < end && (chunk = cachedChunkAt(at)) != null; at = chunk.end()) {
+      begun.add(work.apply(chunk));
+    }
+    long rest = at;
+    var done = FileClientContext.all(begun);
+    return rest >= end
+        ? done
+        : done.thenCompose(_ -> locate(rest)).thenCompose(_ -> forEachChunk(rest, end, work));
+  }
+
+  private CompletableFuture<MemorySegment> read(SpanChunk chunk, int failures) {
+    return FileClientContext.recover(
+        segments.read(chunk),
+        failure ->
+            locateAgain(chunk.position())
+                .thenCompose(now -> {
+                  return failures >= (failure.code() == Code.DAMAGED ? 1 : RETRIES)
+                      ? failedFuture(failure)
+                      : context
+                          .sleep(context.timings().heartbeat().multipliedBy(failures))
+                          .thenCompose(_ -> read(now, failures + 1));
+                }));
+  }
+
+  /// A replica that has moved meanwhile is not a defect.
+  private CompletableFuture<List<FileDefect>> check(SpanChunk chunk) {
+    return segments
+        .check(chunk)
+        .thenCompose(defects ->
+            defects.isEmpty()
+                ? completedFuture(defects)
+                : locateAgain(chunk.position())
+                    .thenCompose(
+                        now -> now.equals(chunk) ? completedFuture(defects) : segments.check(now)));
+  }
+
+  /// A master locates spans without confirming its leadership. The preceding request does confirm
+  /// it, which redirects this client from a deposed leader.
+  private CompletableFuture<SpanChunk> locateAgain(long position) {
+    return context
+        .callMaster(new FileRequest.GetVersion(version, false))
+        .thenCompose(_ -> locate(position));
+  }
+
+  private CompletableFuture<SpanChunk> locate(long position) {
+    return context
+        .callMaster(new FileRequest.LocateSpans(version, position))
+        .thenCompose(page -> {
+          cachedChunks.clear();
+          SpanChunk.of(page, context.geometry()).forEach(it -> cachedChunks.put(it.position(), it));
+          var chunk = cachedChunkAt(position);
+          return chunk != null
+              ? completedFuture(chunk)
+              : ClusterException.failure(
+                  Code.INVALID, "file %d has no byte at %d".formatted(version, position));
+        });
+  }
+
+  private @Nullable SpanChunk cachedChunkAt(long position) {
+    var entry = cachedChunks.floorEntry(position);
+    return entry != null && position < entry.getValue().end() ? entry.getValue() : null;
+  }
+}

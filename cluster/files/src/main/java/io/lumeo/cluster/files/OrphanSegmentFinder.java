@@ -1,0 +1,220 @@
+package io.lumeo.cluster.files;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/// Finds file data unknown to restored masters: past the recorded ends of segments, and in orphan
+/// extents. Not thread-safe.
+final class OrphanSegmentFinder {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int PAGE = 1000;
+
+  /// A possible segment.
+  ///
+  /// @param id its id in the restore report
+  /// @param key the [ReplicaLabel#key] of its volume
+  /// @param segment the masters know no span past its end
+  /// @param sizeBytes the end of the written data
+  record OrphanSegment(String id, long key, FileSegment segment, int sizeBytes) {}
+
+  private record LabeledReplica(ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
+
+  private final AdminClient admin;
+  private final ClusterStatus status;
+
+  /// By [ReplicaLabel#group].
+  private final Map<String, List<LabeledReplica>> replicasByGroup = new HashMap<>();
+
+  private OrphanSegmentFinder(AdminClient admin) throws IOException {
+    this.admin = admin;
+    status = admin.call(new AdminRequest.GetStatus(false));
+  }
+
+  /// Reports unreadable candidates in `problems`.
+  static List<OrphanSegment> find(AdminClient admin, RestoreReport report, List<String> problems)
+      throws IOException {
+    return new OrphanSegmentFinder(admin).of(report, problems);
+  }
+
+  /// Fetches the masters' record of a segment.
+  static Optional<FileSegment> findKnown(AdminClient admin, long id) throws IOException {
+    try {
+      // A held or sealed segment is never assigned to a writer, so this has no side effect.
+      return Optional.of(admin.call(new FileRequest.BeginAppend(id)));
+    } catch (ClusterException e) {
+      if (e.code() != ClusterException.Code.LEASE_LOST) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private List<OrphanSegment> of(RestoreReport report, List<String> problems) throws IOException {
+    var all = new ArrayList<OrphanSegment>();
+    for (var name : report.heldSegments()) {
+      var segment = findKnown(admin, FileSegment.id(name));
+      if (segment.isPresent()) {
+        all.add(toOrphanSegment(name, ReplicaLabel.key(name), segment.get()));
+      }
+    }
+    for (var found : report.orphans()) {
+      replicasByGroup.put(found.id(), new ArrayList<>());
+    }
+    for (var datanode : status.datanodes()) {
+      if (datanode.up() && !replicasByGroup.isEmpty()) {
+        list(datanode.status());
+      }
+    }
+    for (var found : report.orphans()) {
+      var group = requireNonNull(replicasByGroup.get(found.id()));
+      var candidateLayouts = group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
+      if (candidateLayouts.isEmpty() && mayBeSegment(found)) {
+        problems.add(
+            ("cannot read %s; start its datanodes and, if it is erasure-coded, set a rule"
+                + " with its scheme")
+                .formatted(found.id()));
+      }
+      for (var segment : candidateLayouts) {
+        all.add(toOrphanSegment(found.id(), group.getFirst().label().volume(), segment));
+      }
+    }
+    return all;
+  }
+
+  private void list(DatanodeStatus node) throws IOException {
+    var replica = new ReplicaLocation(node.node(), node.address(), node.host(), false);
+    for (long after = 0; ; ) {
+      var request = new DatanodeRequest.ListReplicas(node.incarnation(), 0, after, PAGE);
+      var page = admin.call(node.address(), request, TIMEOUT).replicas();
+      for (var report : page) {
+        var label = report.label();
+        var group = label == null ? null : replicasByGroup.get(label.group());
+        if (label != null && group != null && report.state() != ReplicaState.SYNCING) {
+          group.add(new LabeledReplica(replica, report, label));
+        }
+      }
+      if (page.size() < PAGE) {
+        return;
+      }
+      after = page.getLast().pid();
+    }
+  }
+
+  private boolean mayBeSegment(RestoreReport.OrphanGroup found) {
+    return found.kind() == RestoreReport.OrphanCause.FRAGMENTS
+        || (found.kind() == RestoreReport.OrphanCause.NEW_VOLUME
+            && found.sizeBytes() == status.geometry().extentBytes());
+  }
+
+  private List<FileSegment> candidateLayouts(RestoreReport.OrphanGroup found, List<LabeledReplica> group)
+      throws IOException {
+    return switch (found.kind()) {
+      case NEW_VOLUME ->
+          mayBeSegment(found)
+              ? List.of(new FileSegment(0, 0, RedundancyPolicy.DEFAULT, newest(0, group), null))
+              : List.of();
+      case FRAGMENTS -> stripes(group);
+      case EARLIER_CONTENT, ROLLED_BACK -> List.of();
+    };
+  }
+
+  /// Fragments do not record their scheme, so this tries each rule's scheme that matches their
+  /// number and sizes. Only the last encoding attempt can have completed.
+  private List<FileSegment> stripes(List<LabeledReplica> group) throws IOException {
+    long first = group.stream().mapToLong(OrphanSegmentFinder::firstPid).max().orElseThrow();
+    var last = group.stream().filter(it -> firstPid(it) == first).toList();
+    int blocks = (int) (last.getFirst().label().sizeBytes() / status.geometry().blockBytes());
+    return admin.call(new FileRequest.ListRules()).rules().stream()
+        .map(rule -> rule.redundancy().erasureCoding())
+        .filter(Objects::nonNull)
+        .map(erasureCoding ->
+            new Stripe(
+                erasureCoding.data(),
+                blocks,
+                IntStream.range(0, erasureCoding.data() + erasureCoding.parity())
+                    .mapToObj(number -> newest(number, last))
+                    .toList(),
+                null))
+        .filter(stripe -> last.stream().allMatch(it -> fits(it, stripe)))
+        .filter(stripe -> !stripe.fragments().getLast().current().isEmpty())
+        .filter(stripe -> present(stripe) >= stripe.data())
+        .distinct()
+        .map(stripe -> new FileSegment(0, 0, RedundancyPolicy.DEFAULT, stripe.fragments().getFirst(), stripe))
+        .toList();
+  }
+
+  private static boolean fits(LabeledReplica fragment, Stripe stripe) {
+    int number = fragment.label().slot();
+    return number < stripe.fragments().size()
+        && fragment.report().mappedBlocks() == stripe.blocksOf(number);
+  }
+
+  private static long present(Stripe stripe) {
+    return stripe.fragments().stream().filter(it -> !it.current().isEmpty()).count();
+  }
+
+  private static long firstPid(LabeledReplica fragment) {
+    return fragment.report().pid() - fragment.label().slot();
+  }
+
+  /// It has no replica if the group has none of this slot.
+  private static ExtentSlot newest(int slot, List<LabeledReplica> group) {
+    var all = group.stream().filter(it -> it.label().slot() == slot).toList();
+    var newest =
+        all.stream().map(LabeledReplica::report).max(Comparator.comparingLong(ReplicaReport::generation));
+    long pid = newest.map(ReplicaReport::pid).orElse(0L);
+    long generation = newest.map(ReplicaReport::generation).orElse(0L);
+    var replicas =
+        all.stream()
+            .filter(it -> it.report().pid() == pid && it.report().generation() == generation)
+            .map(LabeledReplica::replica)
+            .toList();
+    return new ExtentSlot(slot, pid, generation, false, replicas);
+  }
+
+  private OrphanSegment toOrphanSegment(String id, long key, FileSegment segment) throws IOException {
+    var stripe = segment.stripe();
+    int blocks = stripe != null ? stripe.blocks() : writtenBlocks(id, segment.slot());
+    return new OrphanSegment(id, key, segment, blocks * status.geometry().blockBytes());
+  }
+
+  private int writtenBlocks(String id, ExtentSlot slot) throws IOException {
+    var replica =
+        slot.current().stream()
+            .filter(it -> !it.down())
+            .findFirst()
+            .orElseThrow(() ->
+                new ClusterException(
+                    ClusterException.Code.FAILED,
+                    "all datanodes that hold %s are down; start one, or discard it".formatted(id)));
+    var request =
+        new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), DatanodeRequest.CLOSED);
+    return admin.call(replica.address(), request, TIMEOUT).toBitSet().length();
+  }
+}

@@ -1,0 +1,144 @@
+package io.lumeo.cluster.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The data of a file or part that is being uploaded. It is invisible until [#finish]; if the
+/// writer dies first, the masters discard it.
+///
+/// Calls may be pipelined: a span is sent while the previous one is flushed, and spans commit in
+/// order. After one call fails, all later calls fail.
+///
+/// Confined to the loop of its [AsyncFileClient]. Data must be on the heap, at most [FileSpan#maxBytes] per
+/// call, and never modified.
+public final class PendingUpload {
+  private final FileClientContext context;
+  private final Function<RedundancyPolicy, SegmentWriter> writers;
+  private final long id;
+  private CompletableFuture<Ack> lastWritten = completedFuture(Ack.OK);
+  private CompletableFuture<?> lastCommitted = completedFuture(Ack.OK);
+
+  /// Where each span was written last.
+  private final SortedMap<Integer, FileSpan> locations = new TreeMap<>();
+
+  private int spans;
+  private boolean begun;
+  private boolean ended;
+
+  PendingUpload(FileClientContext context, Function<RedundancyPolicy, SegmentWriter> writers) {
+    this.context = context;
+    this.writers = writers;
+    this.id = context.uniqueNumber();
+  }
+
+  /// Appends at least one byte. After a failure the upload must be discarded.
+  public CompletableFuture<FileRequest.ChangeReply> append(MemorySegment bytes, RedundancyPolicy redundancy) {
+    if (!begun) {
+      begun = true;
+      scheduleRenewal();
+    }
+    int index = spans++;
+    return store(
+        bytes,
+        redundancy,
+        _ -> null,
+        written -> {
+          locations.put(index, written.span());
+          return new FileChange.AppendSpan(id, index, written);
+        });
+  }
+
+  /// Appends the last bytes, if any, and commits the change that publishes the data. After a
+  /// failure the upload must be discarded.
+  public CompletableFuture<FileRequest.ChangeReply> finish(
+      MemorySegment bytes,
+      RedundancyPolicy redundancy,
+      String etag,
+      Function<FileChange.UploadContent, FileChange> change) {
+    return finish(bytes, redundancy, etag, UploadTarget.NONE, change);
+  }
+
+  /// Finishes the upload and records `name` in the last span's header.
+  CompletableFuture<FileRequest.ChangeReply> finish(
+      MemorySegment bytes,
+      RedundancyPolicy redundancy,
+      String etag,
+      UploadTarget name,
+      Function<FileChange.UploadContent, FileChange> change) {
+    boolean named = !name.equals(UploadTarget.NONE);
+    if (named) {
+      // The header lists the other spans, whose locations are known once they are committed.
+      lastWritten = lastCommitted.thenApply(_ -> Ack.OK);
+    }
+    var changed =
+        bytes.byteSize() == 0
+            ? lastCommitted.thenCompose(
+                _ -> context.change(change.apply(new FileChange.UploadContent(id, spans, null, etag))))
+            : store(
+                bytes,
+                redundancy,
+                checksums -> named ? header(name, etag, (int) bytes.byteSize(), checksums) : null,
+                written -> change.apply(new FileChange.UploadContent(id, spans, written, etag)));
+    return FileClientContext.andFinally(changed, () -> ended = true);
+  }
+
+  /// Discards the upload; other calls may be in progress. If this fails or loses a race, the
+  /// masters discard the upload a minute later.
+  public CompletableFuture<Ack> discard() {
+    ended = true;
+    return begun
+        ? context.change(new FileChange.DiscardPendingUpload(id)).thenApply(_ -> Ack.OK)
+        : completedFuture(Ack.OK);
+  }
+
+  private SpanHeader header(UploadTarget name, String etag, int lengthBytes, List<Integer> checksums) {
+    var all = new ArrayList<>(locations.values());
+    all.add(new FileSpan(0, 0, lengthBytes, checksums));
+    return new SpanHeader(context.loop().now(), name, etag, all);
+  }
+
+  private CompletableFuture<FileRequest.ChangeReply> store(
+      MemorySegment bytes,
+      RedundancyPolicy redundancy,
+      Function<List<Integer>, @Nullable SpanHeader> header,
+      Function<FileChange.WrittenSpan, FileChange> change) {
+    var checksums = SpanChecksums.of(bytes, context.geometry());
+    var written = new CompletableFuture<Ack>();
+    var order = new SegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
+    var committed =
+        lastWritten.thenCompose(_ ->
+            writers.apply(redundancy).store(bytes, checksums, order, header.apply(checksums), change));
+    // If it fails before it is written, the next is not even begun.
+    context.loop().onComplete(committed, _ -> written.complete(Ack.OK), written::completeExceptionally);
+    lastWritten = written;
+    lastCommitted = committed;
+    return committed;
+  }
+
+  /// A lost renewal is harmless: many more follow before the upload expires.
+  private void scheduleRenewal() {
+    context
+        .loop()
+        .schedule(
+            context.timings().lease(),
+            () -> {
+              if (!ended) {
+                context.ignoreResult(context.callMaster(new FileRequest.RenewPendingUploads(List.of(id))));
+                scheduleRenewal();
+              }
+            });
+  }
+}

@@ -1,0 +1,154 @@
+package io.lumeo.cluster.files;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// Copies live spans out of sparse segments so that the masters can delete the segments. It is an
+/// ordinary writer: each span moves in one command after its copy is flushed.
+final class SegmentCompactor {
+  private static final Logger LOG = System.getLogger(SegmentCompactor.class.getName());
+
+  private final FileClientContext context;
+  private final SegmentReader reader;
+  private final Function<RedundancyPolicy, SegmentWriter> writers;
+
+  SegmentCompactor(
+      FileClientContext context, SegmentReader reader, Function<RedundancyPolicy, SegmentWriter> writers) {
+    this.context = context;
+    this.reader = reader;
+    this.writers = writers;
+  }
+
+  /// Compacts one sparse segment. Returns false if there is none.
+  CompletableFuture<Boolean> compactOne() {
+    return context
+        .callMaster(new FileRequest.ClaimSparseSegment())
+        .thenCompose(taken -> {
+          var result = new CompletableFuture<Boolean>();
+          if (taken.segment() == 0) {
+            result.complete(false);
+          } else {
+            compact(taken.segment(), 0, result);
+          }
+          return result;
+        });
+  }
+
+  /// Moves all spans out of a segment, sparse or not, verifying their upload checksums. A span with
+  /// no intact copy stays.
+  CompletableFuture<Ack> evacuate(long segment) {
+    var result = new CompletableFuture<Boolean>();
+    compact(segment, 0, result);
+    return result.thenApply(_ -> Ack.OK);
+  }
+
+  private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
+    var moved =
+        context.callMaster(new FileRequest.ListSpans(segment, fromOffset)).thenCompose(this::moveBatch);
+    context
+        .loop()
+        .onComplete(
+            moved,
+            next -> {
+              if (next == 0) {
+                result.complete(true);
+              } else {
+                compact(segment, next, result);
+              }
+            },
+            result::completeExceptionally);
+  }
+
+  /// Moves about one full span's worth of bytes concurrently. Returns the next offset, or 0 if
+  /// there were no spans.
+  private CompletableFuture<Integer> moveBatch(FileRequest.SpanPage page) {
+    var moves = new ArrayList<CompletableFuture<Ack>>();
+    int bytes = 0;
+    int next = 0;
+    for (var span : page.spans()) {
+      if (bytes >= FileSpan.maxBytes(context.geometry())) {
+        break;
+      }
+      bytes += span.lengthBytes();
+      next = span.offset() + span.lengthBytes();
+      moves.add(move(page, span));
+    }
+    int after = next;
+    return FileClientContext.all(moves).thenApply(_ -> after);
+  }
+
+  private CompletableFuture<Ack> move(FileRequest.SpanPage page, FileSpan span) {
+    var copy = MemorySegment.ofArray(new byte[span.lengthBytes()]);
+    var chunks = SpanChunk.of(page, span, 0, context.geometry());
+    var reads =
+        chunks.stream()
+            .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
+            .toList();
+    var writer = writers.apply(chunks.getFirst().segment().redundancy());
+    writer.avoid(span.segment());
+    var moved =
+        FileClientContext.all(reads)
+            .thenCompose(_ -> readHeader(span, chunks.getFirst().segment()))
+            .thenCompose(header ->
+                writer.store(
+                    copy,
+                    span.checksums(),
+                    SegmentWriter.CommitOrder.UNORDERED,
+                    header.orElse(null),
+                    to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
+    return FileClientContext.recover(moved.thenApply(_ -> Ack.OK), cause -> skip(span, cause));
+  }
+
+  /// A span keeps its named header, unless that would immediately make the next segment sparse.
+  private CompletableFuture<Optional<SpanHeader>> readHeader(FileSpan span, FileSegment segment) {
+    var geometry = context.geometry();
+    int end = span.offset();
+    if (!SpanHeader.isEnabled(geometry) || end < SpanHeader.HEAD_BYTES + SpanHeader.TAIL_BYTES) {
+      return completedFuture(Optional.empty());
+    }
+    int maxBytes =
+        Math.min(FileSpan.headerBytes(geometry) + span.lengthBytes() / 2, FileSpan.chunkBytes(geometry));
+    long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
+    return reader
+        .read(SpanChunk.unverified(segment, end - SpanHeader.TAIL_BYTES, Integer.BYTES))
+        .thenCompose(tail -> {
+          int length = tail.asByteBuffer().getInt();
+          return length < SpanHeader.HEAD_BYTES || length > Math.min(end, maxBytes)
+              ? completedFuture(Optional.empty())
+              : reader
+                  .read(SpanChunk.unverified(segment, end - length, length))
+                  .thenApply(bytes ->
+                      SpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
+                          .filter(header -> !header.name().equals(UploadTarget.NONE))
+                          .map(it -> new SpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
+        });
+  }
+
+  /// A span that has been deleted needs no copy, and a damaged one must not hold up the others.
+  private static CompletableFuture<Ack> skip(FileSpan span, ClusterException failure) {
+    if (failure.code() == Code.DAMAGED) {
+      LOG.log(Level.WARNING, () -> "cannot compact segment " + span.segment() + ": " + failure.getMessage());
+    } else if (failure.code() != Code.NOT_FOUND) {
+      return failedFuture(failure);
+    }
+    return completedFuture(Ack.OK);
+  }
+}

@@ -1,0 +1,182 @@
+package io.lumeo.fuse;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.FuseDevice;
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+
+/// A FUSE mount of the cluster's files for the current user. It supports random reads and
+/// sequential writes; a file is stored atomically when it is closed.
+///
+/// One thread opens, serves and closes the mount; any thread may call [#stop].
+public final class FuseMount implements Closeable {
+  private static final System.Logger LOG = System.getLogger(FuseMount.class.getName());
+
+  /// The largest write plus its headers.
+  private static final int REQUEST_BYTES = FuseReplyEncoder.MAX_WRITE_BYTES + 4096;
+
+  private static final String OPTIONS = "fsname=lumeo,subtype=lumeo,default_permissions";
+
+  private final Path directory;
+  private final FuseDevice device;
+  private final FuseRequestHandler session;
+
+  /// The kernel sends at most one request per calling thread, plus a dozen.
+  private final ExecutorService requests = threads("fuse-request-");
+
+  private final ExecutorService helpers = threads("fuse-helper-");
+  private boolean stopped;
+  private boolean unmounted;
+
+  private FuseMount(
+      VersionedFileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
+      throws IOException {
+    var self = Path.of("/proc/self");
+    var replies =
+        new FuseReplyEncoder(
+            (int) Files.getAttribute(self, "unix:uid"), (int) Files.getAttribute(self, "unix:gid"));
+    var processes = new ProcfsInspector(helpers);
+    this.directory = directory;
+    session =
+        new FuseRequestHandler(files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+    device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
+  }
+
+  /// Mounts the directory. Programs that access it block until [#serve] is called.
+  ///
+  /// @param prefix the path prefix to expose: empty, or ending with `/`
+  /// @param warnings receives the reasons for failed system calls, on any thread
+  /// @throws StorageException if `directory` is not an empty directory, or FUSE is unavailable or
+  ///     not permitted
+  public static FuseMount open(
+      VersionedFileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
+      throws IOException {
+    requireEmpty(directory);
+    return new FuseMount(files, prefix, directory.toRealPath(), readOnly, warnings);
+  }
+
+  /// Serves kernel requests until the directory is unmounted or [#stop] is called.
+  ///
+  /// @throws IOException if the FUSE device cannot be read
+  public void serve() throws IOException {
+    try (var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(REQUEST_BYTES);
+      for (int count; (count = device.read(buffer)) > 0; ) {
+        var request = FuseRequest.parse(buffer.asSlice(0, count).toArray(ValueLayout.JAVA_BYTE));
+        requests.execute(() -> reply(request));
+      }
+    }
+    synchronized (this) {
+      unmounted = !stopped;
+    }
+  }
+
+  /// Makes [#serve] return.
+  public synchronized void stop() {
+    if (!stopped) {
+      stopped = true;
+      try {
+        device.wake();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /// Completes pending requests, discards files that are still being written, and unmounts even if
+  /// the directory is in use.
+  @Override
+  public void close() throws IOException {
+    stop();
+    requests.close();
+    session.discardUncommitted();
+    device.close();
+    helpers.close();
+    if (!unmounted) {
+      unmount();
+    }
+  }
+
+  private static void requireEmpty(Path directory) throws IOException {
+    try (var entries = Files.newDirectoryStream(directory)) {
+      if (entries.iterator().hasNext()) {
+        throw new StorageException.InvalidArgument(
+            directory
+                + " is not empty; use an empty directory as the mount point");
+      }
+    } catch (NoSuchFileException | NotDirectoryException _) {
+      throw new StorageException.NotFound(
+          "directory %s does not exist; create it first".formatted(directory));
+    } catch (AccessDeniedException _) {
+      throw StorageException.Denied.forPath(directory);
+    } catch (FileSystemException e) {
+      throw new StorageException.Failed(
+          "cannot read %s: %s; if it is a stale mount, remove it with 'fusermount3 -u'"
+              .formatted(directory, e.getReason()),
+          e);
+    }
+  }
+
+  /// Always replies, even after a bug, because the calling program would otherwise hang.
+  private void reply(FuseRequest request) {
+    var reply = FuseReplyEncoder.encode(request, Errno.EIO, FuseReplyEncoder.EMPTY);
+    try {
+      reply = session.process(request);
+    } finally {
+      send(reply);
+    }
+  }
+
+  private void send(byte[] reply) {
+    if (reply.length > 0) {
+      try (var arena = Arena.ofConfined()) {
+        device.write(arena.allocateFrom(ValueLayout.JAVA_BYTE, reply));
+      } catch (IOException e) {
+        LOG.log(System.Logger.Level.ERROR, "cannot send a FUSE reply to the kernel", e);
+      }
+    }
+  }
+
+  private void unmount() throws IOException {
+    try {
+      var command = HostCommand.of("fusermount3", "-u", "-z", "--", directory.toString());
+      var result = LocalCommandRunner.direct().run(command);
+      if (result.exitCode() != 0) {
+        throw unmountFailed(result.stderr().strip());
+      }
+    } catch (HostCommandException e) {
+      throw unmountFailed(String.valueOf(e.getMessage()));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw unmountFailed("interrupted");
+    }
+  }
+
+  private StorageException unmountFailed(String reason) {
+    return new StorageException.Failed(
+        "stopped serving %s but cannot unmount it: %s; try 'umount'"
+            .formatted(directory, reason));
+  }
+
+  private static ExecutorService threads(String name) {
+    return Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name(name, 1).factory());
+  }
+}

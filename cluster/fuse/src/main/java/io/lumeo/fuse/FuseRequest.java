@@ -1,0 +1,53 @@
+package io.lumeo.fuse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.linux.Errno;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.CharacterCodingException;
+
+/// A FUSE request: `fuse_in_header` of `linux/fuse.h` and the body. Not thread-safe.
+///
+/// @param thread the calling thread, or 0 if it is in another PID namespace
+record FuseRequest(FuseOpcode opcode, long unique, long node, int thread, ByteBuffer body) {
+  static FuseRequest parse(byte[] bytes) {
+    var in = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+    var _ = in.getInt(); // the length
+    var opcode = FuseOpcode.of(in.getInt());
+    long unique = in.getLong();
+    long node = in.getLong();
+    var _ = in.getLong(); // UID and GID: the kernel admits only the mount's owner
+    int thread = in.getInt();
+    var _ = in.getInt(); // extensions: none negotiated
+    return new FuseRequest(opcode, unique, node, thread, in);
+  }
+
+  int u32() {
+    return body.getInt();
+  }
+
+  long u64() {
+    return body.getLong();
+  }
+
+  FuseRequest skip(int bytes) {
+    body.position(body.position() + bytes);
+    return this;
+  }
+
+  /// The next name, which ends with NUL.
+  String name() throws FuseException {
+    int length = 0;
+    while (body.get(body.position() + length) != 0) {
+      length++;
+    }
+    var bytes = body.slice(body.position(), length);
+    skip(length + 1);
+    try {
+      return UTF_8.newDecoder().decode(bytes).toString();
+    } catch (CharacterCodingException _) {
+      throw new FuseException(Errno.EILSEQ);
+    }
+  }
+}

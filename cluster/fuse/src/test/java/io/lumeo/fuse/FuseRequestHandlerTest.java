@@ -1,0 +1,311 @@
+package io.lumeo.fuse;
+
+import static io.lumeo.fuse.InodeTable.ROOT;
+import static io.lumeo.fuse.FuseOpcode.BATCH_FORGET;
+import static io.lumeo.fuse.FuseOpcode.CREATE;
+import static io.lumeo.fuse.FuseOpcode.FLUSH;
+import static io.lumeo.fuse.FuseOpcode.FORGET;
+import static io.lumeo.fuse.FuseOpcode.FSYNC;
+import static io.lumeo.fuse.FuseOpcode.GETATTR;
+import static io.lumeo.fuse.FuseOpcode.LOOKUP;
+import static io.lumeo.fuse.FuseOpcode.MKDIR;
+import static io.lumeo.fuse.FuseOpcode.OPEN;
+import static io.lumeo.fuse.FuseOpcode.RELEASE;
+import static io.lumeo.fuse.FuseOpcode.RENAME;
+import static io.lumeo.fuse.FuseOpcode.RENAME2;
+import static io.lumeo.fuse.FuseOpcode.RMDIR;
+import static io.lumeo.fuse.FuseOpcode.UNLINK;
+import static io.lumeo.fuse.FakeKernel.O_APPEND;
+import static io.lumeo.fuse.FakeKernel.O_EXCL;
+import static io.lumeo.fuse.FakeKernel.O_TRUNC;
+import static io.lumeo.fuse.FakeKernel.O_WRONLY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.linux.Errno;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Map;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Tests the handling of FUSE requests, including those that a real kernel sends only in a race.
+class FuseRequestHandlerTest {
+  private final InMemoryFileStore files = new InMemoryFileStore();
+  private final FakeKernel kernel = new FakeKernel(files.store(), "");
+
+  @AfterEach
+  void end() {
+    kernel.close();
+  }
+
+  @Test
+  void aFileIsStoredAtItsLastCloseAndNotBefore() throws IOException {
+    files.put("f", "old");
+    var file = kernel.open("f", O_WRONLY | O_TRUNC);
+    kernel.stillOpen = true;
+    kernel.send(FLUSH, file);
+    kernel.write(file, 0, "ne");
+    kernel.send(FLUSH, file);
+    kernel.write(file, 2, "w");
+    assertThat(files.all()).isEqualTo(Map.of("f", "old"));
+
+    kernel.stillOpen = false;
+    kernel.send(FLUSH, file);
+    assertThat(files.all()).isEqualTo(Map.of("f", "new"));
+  }
+
+  @Test
+  void closingAnInheritedDescriptorHasNoEffect() throws IOException {
+    var file = kernel.create("f", 0);
+    kernel.write(file, 0, "text");
+    kernel.thread = 2;
+    kernel.send(FLUSH, file);
+    kernel.killed = true;
+    kernel.send(FLUSH, file);
+    assertThat(files.all()).isEmpty();
+
+    kernel.send(RELEASE, file);
+    assertThat(files.all()).isEqualTo(Map.of("f", "text"));
+  }
+
+  @Test
+  void aKilledWriterLeavesTheOldFile() throws IOException {
+    files.put("f", "old");
+    var file = kernel.open("f", O_WRONLY | O_TRUNC);
+    kernel.write(file, 0, "half");
+    kernel.killed = true;
+    fails(Errno.EIO, () -> kernel.send(FLUSH, file));
+    kernel.send(RELEASE, file);
+
+    assertThat(kernel.read(kernel.open("f", 0), 0, 9)).isEqualTo("old");
+  }
+
+  @Test
+  void closeReportsAFullCluster() throws IOException {
+    var file = kernel.create("f\u001b", 0);
+    kernel.write(file, 0, "text");
+    files.failure = Code.NO_SPACE;
+    fails(Errno.ENOSPC, () -> kernel.send(FLUSH, file));
+    files.failure = null;
+    fails(Errno.ENOSPC, () -> kernel.write(file, 4, "more"));
+    kernel.send(RELEASE, file);
+
+    assertThat(files.all()).isEmpty();
+    assertThat(kernel.warnings).containsExactly("/f?: the cluster says NO_SPACE");
+  }
+
+  @Test
+  void aFileThatLacksARefusedWriteIsNotStored() throws IOException {
+    var file = kernel.create("f", 0);
+    kernel.write(file, 0, "....body");
+    fails(Errno.EOPNOTSUPP, () -> kernel.write(file, 0, "head"));
+    fails(Errno.EOPNOTSUPP, () -> kernel.send(FLUSH, file));
+    kernel.send(RELEASE, file);
+
+    assertThat(files.all()).isEmpty();
+  }
+
+  @Test
+  void holesAreZerosAndBounded() throws IOException {
+    var file = kernel.create("f", 0);
+    kernel.truncate(file, 5);
+    kernel.write(file, 0, "a");
+    kernel.write(file, 3, "b");
+    kernel.send(FLUSH, file);
+    fails(Errno.EFBIG, () -> kernel.truncate(file, 6 + PendingFileWrite.MAX_HOLE_BYTES));
+
+    assertThat(files.all()).isEqualTo(Map.of("f", "a\0\0b\0"));
+  }
+
+  @Test
+  void writingContinuesAfterFsyncUnlessTheFileWasReplaced() throws IOException {
+    var file = kernel.create("f", 0);
+    kernel.write(file, 0, "a");
+    kernel.send(FSYNC, file);
+    assertThat(files.all()).isEqualTo(Map.of("f", "a"));
+    kernel.write(file, 99, "b", O_APPEND);
+    kernel.send(FSYNC, file);
+    assertThat(files.all()).isEqualTo(Map.of("f", "ab"));
+
+    kernel.write(file, 2, "c");
+    files.put("f", "theirs");
+    fails(Errno.ESTALE, () -> kernel.send(FLUSH, file));
+    assertThat(files.all()).isEqualTo(Map.of("f", "theirs"));
+  }
+
+  @Test
+  void fsyncThroughAnotherDescriptorStoresTheFileToo() throws IOException {
+    kernel.write(kernel.create("f", 0), 0, "a");
+
+    kernel.send(FSYNC, kernel.open("f", O_WRONLY));
+
+    assertThat(files.all()).isEqualTo(Map.of("f", "a"));
+  }
+
+  @Test
+  void anExclusiveFileDoesNotReplaceThatOfAQuickerMachine() throws IOException {
+    var file = kernel.create("f", O_EXCL);
+    files.put("f", "theirs");
+
+    fails(Errno.EEXIST, () -> kernel.send(FLUSH, file));
+    assertThat(files.all()).isEqualTo(Map.of("f", "theirs"));
+  }
+
+  @Test
+  void aSecondWriterIsRefusedAndDoesNotHarmTheFirst() throws IOException {
+    var first = kernel.create("f", 0);
+    kernel.write(first, 0, "first");
+    fails(Errno.EBUSY, () -> kernel.open("f", O_WRONLY | O_TRUNC));
+    var second = kernel.open("f", O_WRONLY);
+    kernel.send(FLUSH, second);
+    assertThat(files.all()).isEmpty();
+    fails(Errno.EBUSY, () -> kernel.write(second, 5, "second"));
+
+    kernel.send(FLUSH, first);
+    assertThat(files.all()).isEqualTo(Map.of("f", "first"));
+  }
+
+  @Test
+  void fileDeletedDuringWriteStaysDeleted() throws IOException {
+    var file = kernel.create("f", 0);
+    kernel.write(file, 0, "text");
+    kernel.call(UNLINK, ROOT, "f");
+    kernel.send(RELEASE, file);
+
+    assertThat(files.all()).isEmpty();
+  }
+
+  @Test
+  void concurrentUploadsAreLimited() throws IOException {
+    var first = kernel.create("first", 0);
+    kernel.write(first, 0, "x");
+    for (int i = 1; i < StreamingUploader.MAX_CONCURRENT_UPLOADS; i++) {
+      kernel.write(kernel.create("f" + i, 0), 0, "x");
+    }
+    fails(Errno.ENFILE, () -> kernel.write(kernel.create("refused", 0), 0, "x"));
+    kernel.send(FLUSH, first);
+    kernel.write(kernel.create("taken", 0), 0, "x");
+
+    kernel.close();
+    assertThat(files.all()).containsOnlyKeys("first");
+  }
+
+  @Test
+  void aRenameKeepsModeTimeAndMetadataAndReplacesOnlyIfItMay() throws IOException {
+    files.put("from", "new", Map.of("owner", "ann"), FilePrecondition.NONE);
+    files.put("to", "old");
+    kernel.setModeAndTime(kernel.lookUp("from"), 04750, -5, 7);
+    fails(Errno.EEXIST, () -> kernel.call(RENAME2, ROOT, ROOT, 1, 0, "from", "to"));
+    kernel.call(RENAME, ROOT, ROOT, "from", "to");
+
+    assertThat(files.all()).isEqualTo(Map.of("to", "new"));
+    assertThat(files.head("to").orElseThrow().metadata()).containsEntry("owner", "ann");
+    assertThat(kernel.modeAndTime(kernel.lookUp("to"))).isEqualTo("100750 -5 7");
+  }
+
+  @Test
+  void untrustedMetadataIsSanitized() throws IOException {
+    files.put("f", "", Map.of("mode", "46755", "mtime", "1e999999999"), FilePrecondition.NONE);
+
+    assertThat(kernel.modeAndTime(kernel.lookUp("f"))).isEqualTo("100755 0 0");
+  }
+
+  @Test
+  void aFileThatAnotherMachineReplacesIsAnotherNode() throws IOException {
+    files.put("f", "old");
+    var old = kernel.open("f", 0);
+    files.put("f", "newer");
+
+    fails(Errno.ESTALE, () -> kernel.call(OPEN, old.node(), 0, 0));
+    var newer = kernel.open("f", 0);
+    assertThat(newer.node()).isNotEqualTo(old.node());
+    assertThat(kernel.read(newer, 0, 9)).isEqualTo("newer");
+    fails(Errno.ESTALE, () -> kernel.read(old, 0, 9));
+  }
+
+  @Test
+  void onlyReadsThatFollowOneAnotherFetchAhead() throws IOException {
+    files.put("f", "0123456789");
+    var file = kernel.open("f", 0);
+    var read = new ArrayList<String>();
+    for (int offset : new int[] {7, 0, 2, 4, 6, 8, 10}) {
+      read.add(kernel.read(file, offset, 2));
+    }
+
+    assertThat(read).containsExactly("78", "01", "23", "45", "67", "89", "");
+    assertThat(files.fetched).containsExactly("7+2", "0+2", "2+8");
+  }
+
+  @Test
+  void unreachableClusterNeverYieldsEnoent() throws IOException {
+    files.put("f", "text");
+    long node = kernel.lookUp("f");
+    files.failure = Code.UNREACHABLE;
+    fails(Errno.EIO, () -> kernel.lookUp("f"));
+    fails(Errno.EIO, kernel::list);
+
+    files.failure = null;
+    assertThat(kernel.lookUp("f")).isEqualTo(node);
+  }
+
+  @Test
+  void listingIsPagedAndOmitsInvalidNames() throws IOException {
+    var paths = "p/ p/. p/../x p//x p/a p/a-1 p/a-2 p/a.d/x p/a/hidden p/b/x p/b/y p/w q";
+    for (var path : paths.split(" ", -1)) {
+      files.put(path, "");
+    }
+    files.put("p/" + "n".repeat(256), "");
+    try (var below = new FakeKernel(files.store(), "p/")) {
+      below.open("w", O_WRONLY | O_TRUNC);
+      below.create("new", 0);
+
+      assertThat(below.list())
+          .containsExactlyInAnyOrder("./", "../", "a", "a-1", "a-2", "a.d/", "b/", "new", "w");
+    }
+  }
+
+  @Test
+  void namesThatCannotBePathsAreRefused() {
+    fails(Errno.EILSEQ, () -> kernel.call(LOOKUP, ROOT, (Object) new byte[] {-1, 0}));
+    try (var deep = new FakeKernel(files.store(), "d/".repeat(511))) {
+      fails(Errno.ENAMETOOLONG, () -> deep.create("abc", 0));
+      fails(Errno.ENAMETOOLONG, () -> deep.call(MKDIR, ROOT, 0755, 0, "ab"));
+    }
+  }
+
+  @Test
+  void aDirectoryOutlastsItsLastFileAndIsRemovedOnlyWhenEmpty() throws IOException {
+    files.put("d/f", "text");
+    long directory = kernel.lookUp("d");
+    fails(Errno.ENOTEMPTY, () -> kernel.call(RMDIR, ROOT, "d"));
+    kernel.call(UNLINK, directory, "f");
+    assertThat(files.all()).containsOnlyKeys("d/");
+
+    kernel.call(CREATE, directory, O_WRONLY, 0644, 0L, "new");
+    fails(Errno.ENOTEMPTY, () -> kernel.call(RMDIR, ROOT, "d"));
+    kernel.call(UNLINK, directory, "new");
+    kernel.call(RMDIR, ROOT, "d");
+    assertThat(files.all()).isEmpty();
+  }
+
+  @Test
+  void aNodeIsKeptUntilEveryLookupIsForgotten() throws IOException {
+    files.put("f", "");
+    long node = kernel.lookUp("f");
+    kernel.lookUp("f");
+    kernel.call(FORGET, node, 1L);
+    kernel.call(GETATTR, node);
+    kernel.call(BATCH_FORGET, 0, 1, 0, node, 1L);
+
+    fails(Errno.ESTALE, () -> kernel.call(GETATTR, node));
+  }
+
+  private static void fails(int errno, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(FuseException.class, it -> assertThat(it.errno()).isEqualTo(errno));
+  }
+}

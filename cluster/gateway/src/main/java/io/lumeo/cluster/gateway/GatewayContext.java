@@ -1,0 +1,68 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Dependencies shared by a gateway's components.
+record GatewayContext(
+    EventLoop loop,
+    RpcTransport network,
+    MasterClient masters,
+    DatanodeTracker datanodes,
+    SlowDatanodeDetector slowDatanodes,
+    ExtentGeometry geometry,
+    ClusterTimeouts timings) {
+
+  /// Sends a request to the leader, retrying for a few seconds if there is none.
+  <R extends Record> CompletableFuture<R> callMaster(ClusterRequest<R> request) {
+    return masters.callHedged(request, timings.heartbeat(), timings.lease(), timings.lease());
+  }
+
+  <R extends Record> CompletableFuture<R> callReplica(ReplicaLocation replica, ClusterRequest<R> request) {
+    return network.call(replica.address(), request, timings.replica().multipliedBy(3));
+  }
+
+  /// Runs `retry` after a pause that grows with `attempts` from none up to one heartbeat.
+  void retryLater(int attempts, Runnable retry) {
+    loop.schedule(timings.heartbeat().multipliedBy(Math.min(attempts, 20)).dividedBy(20), retry);
+  }
+
+  /// Chains `next` after `first` on the loop.
+  <A, B> CompletableFuture<B> then(
+      CompletableFuture<A> first, Function<A, CompletableFuture<B>> next) {
+    var result = new CompletableFuture<B>();
+    loop.onComplete(first, value -> forward(next.apply(value), result), result::completeExceptionally);
+    return result;
+  }
+
+  <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+    loop.onComplete(from, to::complete, to::completeExceptionally);
+  }
+
+  /// Starts `work` on the loop, from any thread.
+  <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
+    var result = new CompletableFuture<T>();
+    loop.execute(() -> forward(work.get(), result));
+    return result;
+  }
+
+  /// Completes when all parts have; fails if one did.
+  CompletableFuture<Ack> all(List<? extends CompletableFuture<?>> parts) {
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> Ack.OK);
+  }
+
+  static CompletableFuture<Ack> done() {
+    return CompletableFuture.completedFuture(Ack.OK);
+  }
+}

@@ -1,0 +1,85 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeRef;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+
+/// The volumes and snapshots of a cluster as NBD exports, each by its [ExportNameResolver].
+///
+/// All connections to a volume share one attachment, so a flush on any covers them all. A client of
+/// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
+/// name if there is none. Thread-safe.
+public final class GatewayNbdExports implements NbdExportProvider {
+  private final Gateway gateway;
+
+  public GatewayNbdExports(Gateway gateway) {
+    this.gateway = gateway;
+  }
+
+  @Override
+  public List<NbdExportInfo> list() throws IOException {
+    return GatewayFutures.await(gateway.list()).stream()
+        .filter(volume -> !volume.snapshot()) // as in a pool, snapshots are available by name only
+        .sorted(Comparator.comparing(VolumeInfo::name))
+        .map(volume -> new NbdExportInfo(volume.name(), describe(false)))
+        .toList();
+  }
+
+  @Override
+  public NbdExport open(String name) throws IOException {
+    if (name.isEmpty()) {
+      throw new StorageException.NotFound("a cluster has no default export; specify a volume");
+    }
+    if (FileSegment.isHidden(name)) {
+      throw new StorageException.NotFound("volume '" + name + "' does not exist");
+    }
+    return new VolumeExport(attach(name).honoringAsyncWal());
+  }
+
+  /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that
+  /// is attached can thus connect while no master answers.
+  private ReplicatedVolume attach(String name) throws IOException {
+    try {
+      var volume = gateway.attach(name);
+      if (!volume.isReadOnly() || !volume.name().equals(name)) {
+        return volume;
+      }
+      volume.close();
+    } catch (StorageException.NotFound _) {
+      // It may be VOLUME@SNAPSHOT. If not, the second attempt reports the same error.
+    }
+    var names =
+        new ExportNameResolver(
+            GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
+    return gateway.attach(names.find(name).map(VolumeRef::uuid).orElse(name));
+  }
+
+  private static String describe(boolean snapshot) {
+    return snapshot ? "snapshot" : "volume";
+  }
+
+  private record VolumeExport(ReplicatedVolume device) implements NbdExport {
+    @Override
+    public String name() {
+      return device.name();
+    }
+
+    @Override
+    public String description() {
+      return describe(device.isReadOnly());
+    }
+
+    @Override
+    public void close() throws IOException {
+      device.close();
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import java.lang.foreign.MemorySegment;
+import java.util.concurrent.CompletableFuture;
+
+/// A write or a zeroing within one extent, which the gateway keeps until it is flushed.
+final class PendingWrite {
+  /// The new content of the range.
+  sealed interface Payload {}
+
+  /// Data on the heap.
+  ///
+  /// @param through whether the write is acknowledged only once it is durable
+  record Bytes(MemorySegment data, boolean through) implements Payload {}
+
+  record Zeroes(boolean punch) implements Payload {}
+
+  final ExtentRange piece;
+
+  /// The future that the client waits for.
+  final CompletableFuture<Ack> acknowledged;
+
+  /// Completes when every current replica has applied it, or when it has failed.
+  final CompletableFuture<Ack> resolved = new CompletableFuture<>();
+
+  final CompletableFuture<Ack> durable = new CompletableFuture<>();
+
+  /// Whether a current replica may have applied it in an earlier session.
+  boolean mayBeApplied;
+
+  private final Payload content;
+
+  PendingWrite(ExtentRange piece, Payload content) {
+    this.piece = piece;
+    this.content = content;
+    this.acknowledged = isWriteThrough() ? durable : new CompletableFuture<>();
+  }
+
+  boolean isWriteThrough() {
+    return content instanceof Bytes bytes && bytes.through();
+  }
+
+  boolean punches() {
+    return content instanceof Zeroes zeroes && zeroes.punch();
+  }
+
+  long heldBytes() {
+    return content instanceof Bytes ? piece.lengthBytes() : 0;
+  }
+
+  /// The number of bytes that a replica must write.
+  long writtenBytes() {
+    return punches() ? 0 : piece.lengthBytes();
+  }
+
+  DatanodeRequest.Mutation toRequest(ExtentSlot slot, long sequence, boolean mayFlush) {
+    return switch (content) {
+      case Bytes(var data, var through) ->
+          new DatanodeRequest.Write(
+              slot.pid(), slot.generation(), sequence, piece.offset(), data, through && mayFlush);
+      case Zeroes(var punch) ->
+          new DatanodeRequest.WriteZeroes(
+              slot.pid(), slot.generation(), sequence, piece.offset(), piece.lengthBytes(), punch);
+    };
+  }
+
+  boolean hasFailed() {
+    return durable.isCompletedExceptionally();
+  }
+
+  void onApplied() {
+    resolved.complete(Ack.OK);
+    if (!isWriteThrough()) {
+      acknowledged.complete(Ack.OK);
+    }
+  }
+
+  void fail(ClusterException cause) {
+    acknowledged.completeExceptionally(cause);
+    durable.completeExceptionally(cause);
+    resolved.complete(Ack.OK);
+  }
+}

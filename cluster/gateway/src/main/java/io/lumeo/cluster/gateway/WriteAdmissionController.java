@@ -1,0 +1,123 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/// Admits the changes of one volume in order, while there is memory to retain them until they are
+/// flushed, and throttles them at a datanode's request. Limits are in blocks; the sizes in comments
+/// assume 256 KiB blocks.
+final class WriteAdmissionController {
+  /// A volume is flushed automatically every 16 MiB, and blocks at 64 MiB.
+  private static final int FLUSH_BLOCKS = 64;
+
+  private static final int VOLUME_BLOCKS = 256;
+
+  /// Beyond 128 MiB in the gateway, each volume has one change at a time. It is never none, so a
+  /// volume that is stuck cannot stop the others.
+  private static final int GATEWAY_BLOCKS = 512;
+
+  /// A throttled volume writes 16 MiB a second.
+  private static final int THROTTLED_BLOCKS_PER_SECOND = 64;
+
+  /// The memory held by the changes of all volumes of a gateway.
+  static final class MemoryUsage {
+    private long heldBytes;
+  }
+
+  /// The receiver of admitted changes.
+  interface Target {
+    boolean isThrottled(PendingWrite change);
+
+    void submit(PendingWrite change);
+
+    void flush();
+  }
+
+  private final GatewayContext context;
+  private final MemoryUsage memory;
+  private final Target volume;
+  private final long blockBytes;
+  private final ArrayDeque<PendingWrite> waiting = new ArrayDeque<>();
+  private long heldBytes;
+  private long bytesSinceFlush;
+  private boolean pausing;
+
+  WriteAdmissionController(GatewayContext context, MemoryUsage memory, Target volume) {
+    this.context = context;
+    this.memory = memory;
+    this.volume = volume;
+    this.blockBytes = context.geometry().blockBytes();
+  }
+
+  void add(PendingWrite change) {
+    waiting.add(change);
+    admit();
+  }
+
+  void abort(ClusterException cause) {
+    var refused = List.copyOf(waiting);
+    waiting.clear();
+    refused.forEach(change -> change.fail(cause));
+  }
+
+  private void admit() {
+    while (!waiting.isEmpty() && !pausing && hasCapacity()) {
+      dispatch(waiting.remove());
+    }
+    if (!waiting.isEmpty() && !pausing) {
+      flush();
+    }
+  }
+
+  private boolean hasCapacity() {
+    return heldBytes == 0
+        || (heldBytes < VOLUME_BLOCKS * blockBytes
+            && memory.heldBytes < GATEWAY_BLOCKS * blockBytes);
+  }
+
+  private void dispatch(PendingWrite change) {
+    long bytes = Math.max(change.heldBytes(), Math.ceilDiv(blockBytes, 256));
+    account(bytes);
+    context.loop().onComplete(change.durable, _ -> release(bytes), _ -> release(bytes));
+    context.loop().onComplete(change.resolved, _ -> onResolved(bytes), _ -> {});
+    if (volume.isThrottled(change)) {
+      pausing = true;
+      var pause = Duration.ofSeconds(bytes).dividedBy(THROTTLED_BLOCKS_PER_SECOND * blockBytes);
+      context.loop().schedule(pause, this::resume);
+    }
+    volume.submit(change);
+  }
+
+  private void onResolved(long bytes) {
+    bytesSinceFlush += bytes;
+    if (bytesSinceFlush >= FLUSH_BLOCKS * blockBytes || (!waiting.isEmpty() && !hasCapacity())) {
+      flush();
+    }
+  }
+
+  private void flush() {
+    if (bytesSinceFlush > 0) {
+      bytesSinceFlush = 0;
+      volume.flush();
+    }
+  }
+
+  private void resume() {
+    pausing = false;
+    admit();
+  }
+
+  private void release(long bytes) {
+    account(-bytes);
+    if (!waiting.isEmpty()) {
+      context.loop().execute(this::admit);
+    }
+  }
+
+  private void account(long bytes) {
+    heldBytes += bytes;
+    memory.heldBytes += bytes;
+  }
+}

@@ -1,0 +1,161 @@
+package io.lumeo.cluster.master.files;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// The garbage collector for files. It purges expired versions, discards abandoned uploads, seals
+/// segments and deletes empty ones. It only proposes changes; the state machine validates them
+/// again.
+final class FileGarbageCollector {
+  private static final Logger LOG = System.getLogger(FileGarbageCollector.class.getName());
+
+  /// How long a pending upload survives without renewal, in lease periods.
+  private static final int UPLOAD_TIMEOUT_LEASES = 20;
+
+  /// Expiry visits all old versions, so it runs only once per this many scans.
+  private static final int SCANS_PER_EXPIRY = 12;
+
+  /// A segment that awaits erasure coding is sealed after this idle time, even if it is not full.
+  private static final Duration IDLE_SEAL_TIMEOUT = Duration.ofHours(1);
+
+  private final LeaderTerm term;
+  private final SegmentAllocator allocator;
+
+  /// The time at which each pending upload was last renewed or first seen by this leader.
+  private final Map<Long, Long> renewedNanos = new HashMap<>();
+
+  private CompletableFuture<Ack> periodic = ClusterFutures.done();
+  private boolean started;
+  private long scans;
+
+  FileGarbageCollector(LeaderTerm term, SegmentAllocator allocator) {
+    this.term = term;
+    this.allocator = allocator;
+  }
+
+  /// Starts the collector. Called on the first file or property request.
+  void start() {
+    if (!started) {
+      started = true;
+      term.schedulePeriodic(term.timings().scan(), this::tick);
+    }
+  }
+
+  CompletableFuture<Ack> renewUploads(List<Long> pendingUploads) {
+    pendingUploads.forEach(uploadId -> renewedNanos.replace(uploadId, term.nanos()));
+    return term.confirmLeadership();
+  }
+
+  CompletableFuture<Ack> collectNow() {
+    return expire("").thenCompose(_ -> abortIdleUploads()).thenCompose(_ -> sweep());
+  }
+
+  CompletableFuture<Ack> sealForEncoding() {
+    return proposeAll(
+        files().unsealedSegments().stream()
+            .filter(it -> !it.busy() && it.segment().redundancy().erasureCoding() != null)
+            .map(it -> new FileChange.SealSegment(it.segment().id()))
+            .toList());
+  }
+
+  private void tick() {
+    if (periodic.isDone()) {
+      periodic = scans++ % SCANS_PER_EXPIRY == 0 ? collectNow() : sweep();
+      term.runInBackground(periodic);
+    }
+  }
+
+  private CompletableFuture<Ack> expire(String after) {
+    var page = files().expiry(after, term.loop().now()).orElse(null);
+    if (page == null) {
+      return ClusterFutures.done();
+    }
+    var step = page.due() ? propose(new FileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
+    var rest = new CompletableFuture<Ack>();
+    // Completes in a new task, because chaining thousands of pages could overflow the stack.
+    term.onComplete(
+        step.thenCompose(_ -> expire(page.last())),
+        done -> term.schedule(Duration.ZERO, () -> rest.complete(done)),
+        failure -> term.schedule(Duration.ZERO, () -> rest.completeExceptionally(failure)));
+    return rest;
+  }
+
+  private CompletableFuture<Ack> abortIdleUploads() {
+    var uploads = files().idleUploads(term.loop().now());
+    return proposeAll(uploads.stream().map(id -> new FileChange.AbortUpload(id, true)).toList());
+  }
+
+  private CompletableFuture<Ack> sweep() {
+    return proposeAll(expiredUploadChanges()).thenCompose(_ -> proposeAll(segmentChanges()));
+  }
+
+  private List<FileChange> expiredUploadChanges() {
+    var pendingUploads = files().pendingUploads();
+    renewedNanos.keySet().retainAll(pendingUploads);
+    var timeout = term.timings().lease().multipliedBy(UPLOAD_TIMEOUT_LEASES);
+    var changes = new ArrayList<FileChange>();
+    for (long uploadId : pendingUploads) {
+      if (term.hasElapsed(timeout, renewedNanos.computeIfAbsent(uploadId, _ -> term.nanos()))) {
+        LOG.log(Level.INFO, "discarding an upload whose client stopped responding");
+        changes.add(new FileChange.DiscardPendingUpload(uploadId));
+      }
+    }
+    return changes;
+  }
+
+  private List<FileChange> segmentChanges() {
+    var changes = new ArrayList<FileChange>();
+    files().sparseSegments(true).forEach(id -> changes.add(new FileChange.DropSegment(id)));
+    for (var unsealed : files().unsealedSegments()) {
+      long id = unsealed.segment().id();
+      if (term.state().lease(FileSegment.volume(id)).isPresent() || allocator.isReserved(id)) {
+        continue;
+      }
+      // Drop an empty segment without waiting for recovery, which never ends if its replicas are
+      // lost.
+      if (unsealed.empty()) {
+        changes.add(new FileChange.DropSegment(id));
+      } else if (!unsealed.busy()
+          && (unsealed.full() || unsealed.sparse() || isIdleAwaitingEncoding(unsealed))) {
+        changes.add(new FileChange.SealSegment(id));
+      }
+    }
+    return changes;
+  }
+
+  private boolean isIdleAwaitingEncoding(FileMetadataView.UnsealedSegment unsealed) {
+    return unsealed.segment().redundancy().erasureCoding() != null
+        && unsealed.writtenAt().plus(IDLE_SEAL_TIMEOUT).isBefore(term.loop().now());
+  }
+
+  private CompletableFuture<Ack> proposeAll(List<? extends FileChange> changes) {
+    return ClusterFutures.all(changes.stream().map(this::propose).toList());
+  }
+
+  /// Ignores rejections, which only mean that a concurrent change won.
+  private CompletableFuture<Ack> propose(FileChange change) {
+    return ClusterFutures.recover(
+        term.commit(new MetadataCommand.ChangeFiles(0, change, term.loop().now())),
+        failure -> failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
+  }
+
+  private FileMetadataView files() {
+    return term.state().files();
+  }
+}

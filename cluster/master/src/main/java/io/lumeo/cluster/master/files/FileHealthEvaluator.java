@@ -1,0 +1,92 @@
+package io.lumeo.cluster.master.files;
+
+import io.lumeo.cluster.master.repair.ReplicaRepairer;
+import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.FileHealth.State;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Evaluates the health of files from the availability of their replicas and fragments. Use one
+/// instance per request.
+final class FileHealthEvaluator {
+  private static final int VERSIONS_PER_PAGE = 5000;
+  private static final int FILES_PER_PAGE = 200;
+  private static final int MAX_LISTED_FRAGMENTS = 100;
+
+  private record SegmentHealth(State state, boolean erasureCoded, List<Long> missingFragments) {}
+
+  private final FileMetadataView files;
+  private final ReplicaRepairer repairer;
+  private final Map<Long, SegmentHealth> segments = new HashMap<>();
+
+  FileHealthEvaluator(FileMetadataView files, ReplicaRepairer repairer) {
+    this.files = files;
+    this.repairer = repairer;
+  }
+
+  FileHealth evaluate(FileVersion file) {
+    var worst = State.HEALTHY;
+    long erasureCodedBytes = 0;
+    long lostBytes = 0;
+    var missing = new ArrayList<Long>();
+    for (var part : files.bytesBySegment(file.id()).entrySet()) {
+      var segmentHealth =
+          segments.computeIfAbsent(part.getKey(), id -> evaluateSegment(files.segment(id).orElseThrow()));
+      worst = Collections.max(List.of(worst, segmentHealth.state()));
+      erasureCodedBytes += segmentHealth.erasureCoded() ? part.getValue() : 0;
+      lostBytes += segmentHealth.state() == State.UNAVAILABLE ? part.getValue() : 0;
+      missing.addAll(segmentHealth.missingFragments());
+    }
+    var named = missing.stream().limit(MAX_LISTED_FRAGMENTS).toList();
+    return new FileHealth(file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
+  }
+
+  FileRequest.UnhealthyFilePage listUnhealthy(long afterId) {
+    var page = files.versions(afterId, VERSIONS_PER_PAGE);
+    var found = new ArrayList<FileHealth>();
+    for (var file : page) {
+      var health = evaluate(file);
+      if (health.state() != State.HEALTHY) {
+        found.add(health);
+      }
+      if (found.size() == FILES_PER_PAGE) {
+        return new FileRequest.UnhealthyFilePage(found, file.id());
+      }
+    }
+    return new FileRequest.UnhealthyFilePage(
+        found, page.size() < VERSIONS_PER_PAGE ? 0 : page.getLast().id());
+  }
+
+  private SegmentHealth evaluateSegment(FileSegment segment) {
+    var stripe = segment.stripe();
+    if (stripe == null) {
+      long up = upReplicas(segment.slot());
+      return new SegmentHealth(state(up, 1, segment.redundancy().replicas()), false, List.of());
+    }
+    var missing =
+        stripe.fragments().stream().filter(it -> upReplicas(it) == 0).map(ExtentSlot::pid).toList();
+    int all = stripe.fragments().size();
+    return new SegmentHealth(state(all - missing.size(), stripe.data(), all), true, missing);
+  }
+
+  private long upReplicas(ExtentSlot extent) {
+    return repairer.isLost(extent.pid())
+        ? 0
+        : extent.current().stream().filter(replica -> !replica.down()).count();
+  }
+
+  private static State state(long up, int needed, int wanted) {
+    if (up < needed) {
+      return State.UNAVAILABLE;
+    }
+    return up < wanted ? State.DEGRADED : State.HEALTHY;
+  }
+}

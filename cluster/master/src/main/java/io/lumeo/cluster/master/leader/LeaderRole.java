@@ -1,0 +1,16 @@
+package io.lumeo.cluster.master.leader;
+
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import java.util.concurrent.CompletableFuture;
+
+/// The role of an elected master during one [LeaderTerm]: serving requests, or first restoring the state
+/// from a backup.
+public interface LeaderRole {
+  LeaderTerm term();
+
+  CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request);
+
+  /// See [io.lumeo.cluster.master.Master.Metrics].
+  double heartbeatFailureRatio();
+}

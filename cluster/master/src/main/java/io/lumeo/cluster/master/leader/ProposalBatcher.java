@@ -1,0 +1,104 @@
+package io.lumeo.cluster.master.leader;
+
+import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.RemedyAction;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Implements group commit: concurrently proposed commands share one log entry.
+final class ProposalBatcher {
+  private static final int MAX_IN_FLIGHT = 4;
+  private static final int MAX_COMMANDS = 200;
+
+  /// Leaves headroom for the entry's own overhead.
+  private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
+
+  private record Proposal(MetadataCommand command, int bytes, CompletableFuture<MetadataCommandResult.Applied> result) {}
+
+  private final LeaderTerm term;
+  private final Master.Settings settings;
+  private final ArrayDeque<Proposal> queue = new ArrayDeque<>();
+  private int inFlight;
+
+  ProposalBatcher(LeaderTerm term, Master.Settings settings) {
+    this.term = term;
+    this.settings = settings;
+  }
+
+  CompletableFuture<MetadataCommandResult.Applied> add(MetadataCommand command) {
+    var oldest = settings.minMasterVersion().get();
+    if (oldest.isBefore(settings.requiredVersion().apply(command))) {
+      return ClusterException.failure(
+          Code.REFUSED,
+          "a master still runs protocol %s, which does not support this change".formatted(oldest),
+          RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
+    }
+    int bytes = MetadataCommandCodec.encode(command).length;
+    if (bytes > MAX_BYTES) {
+      return ClusterException.failure(
+          Code.INVALID,
+          ("the change needs %d bytes, but a log entry is limited to %d; split it into"
+              + " smaller changes")
+              .formatted(bytes, MAX_BYTES));
+    }
+    if (queue.isEmpty()) {
+      term.schedule(Duration.ZERO, this::send);
+    }
+    var proposal = new Proposal(command, bytes, new CompletableFuture<>());
+    queue.add(proposal);
+    return proposal.result();
+  }
+
+  private void send() {
+    while (inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
+      var batch = nextBatch();
+      var command = new MetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
+      inFlight++;
+      term.onComplete(
+          term.log().propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), command)),
+          outcome -> finish(batch, (MetadataCommandResult) outcome),
+          failure ->
+              finish(
+                  batch,
+                  new MetadataCommandResult.Rejected(
+                      Code.NOT_LEADER,
+                      "the change may or may not have been applied: " + failure.getMessage())));
+    }
+  }
+
+  private List<Proposal> nextBatch() {
+    var batch = new ArrayList<Proposal>();
+    int bytes = 0;
+    while (!queue.isEmpty()
+        && batch.size() < MAX_COMMANDS
+        && bytes + queue.element().bytes() <= MAX_BYTES) {
+      bytes += queue.element().bytes();
+      batch.add(queue.remove());
+    }
+    return batch;
+  }
+
+  private void finish(List<Proposal> batch, MetadataCommandResult outcome) {
+    inFlight--;
+    for (int i = 0; i < batch.size(); i++) {
+      var result = batch.get(i).result();
+      switch (outcome instanceof MetadataCommandResult.Batch(var each) ? each.get(i) : outcome) {
+        case MetadataCommandResult.Applied applied -> result.complete(applied);
+        case MetadataCommandResult.Rejected refused -> result.completeExceptionally(refused.toException());
+        case MetadataCommandResult.Batch nested -> throw new IllegalStateException("unexpected nested batch: " + nested);
+      }
+    }
+    term.signalWaiters();
+    send();
+  }
+}

@@ -1,0 +1,141 @@
+package io.lumeo.cluster.master.leader;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.lease.GatewayRegistry;
+import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
+import io.lumeo.cluster.master.membership.EnrollmentService;
+import io.lumeo.cluster.master.membership.MembershipManager;
+import io.lumeo.cluster.master.restore.MetadataRollbackDetector;
+import io.lumeo.cluster.metadata.HistoryMarkerStore;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.problem.Problem;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// A leader role that starts the [ActiveLeader] only once the state is known to be current. Until then,
+/// and permanently after a rollback, it stays in safe mode and serves only the requests needed to
+/// diagnose and resolve the problem.
+public final class SafeModeLeaderRole implements LeaderRole {
+  private final LeaderTerm term;
+  private final Master.Settings settings;
+  private final HistoryMarkerStore markers;
+  private final MetadataRollbackDetector rollbackDetector;
+  private final DuplicateDatanodeDetector duplicateDetector;
+  private final GatewayRegistry gatewayRegistry;
+  private final MembershipManager membership;
+  private final Map<String, Long> heartbeatNanos = new HashMap<>();
+  private @Nullable ActiveLeader leader;
+
+  /// @param confirmed whether this process already knows that its state is current
+  public SafeModeLeaderRole(LeaderTerm term, Master.Settings settings, boolean confirmed) {
+    this.term = term;
+    this.settings = settings;
+    markers = new HistoryMarkerStore(term.state());
+    duplicateDetector = new DuplicateDatanodeDetector(term);
+    gatewayRegistry = new GatewayRegistry(term);
+    membership = new MembershipManager(term, gatewayRegistry);
+    rollbackDetector = new MetadataRollbackDetector(term, confirmed, this::startServing);
+    if (confirmed && markers.witness().isEmpty()) {
+      startServing();
+    }
+  }
+
+  @Override
+  public LeaderTerm term() {
+    return term;
+  }
+
+  @Override
+  public double heartbeatFailureRatio() {
+    return leader == null ? 0 : leader.heartbeatFailureRatio();
+  }
+
+  @Override
+  public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
+    CompletableFuture<?> ready =
+        request instanceof MasterRequest.Heartbeat beat
+            ? duplicateDetector.check(beat.status())
+            : term.awaitCondition(
+                () -> isServing() || markers.witness().isPresent(), term.timings().heartbeat());
+    return ready.thenCompose(_ ->
+        (leader == null ? handleInSafeMode(request) : leader.handle(from, request))
+            .thenApply(Record.class::cast));
+  }
+
+  public boolean isServing() {
+    return leader != null;
+  }
+
+  private void startServing() {
+    leader = new ActiveLeader(term, settings, gatewayRegistry, membership, rollbackDetector, duplicateDetector);
+    term.signalWaiters();
+  }
+
+  /// Backups are rejected too, because a new backup of stale state would hide a better one. Clients
+  /// retry after `NOT_LEADER`, as they do during an election.
+  private CompletableFuture<? extends Record> handleInSafeMode(ClusterRequest<?> request) {
+    return switch (request) {
+      case MasterRequest.Heartbeat beat -> heartbeat(beat.status());
+      case AdminRequest.GetStatus _ ->
+          term.confirmLeadership()
+              .thenApply(_ ->
+                  new ClusterStatusBuilder(settings, term.state(), term.log().status())
+                      .buildHalted(haltReason(), this::isUp));
+      case AdminRequest.ListVolumes list ->
+          term.confirmLeadership().thenApply(_ -> AdminRequestHandler.volumes(term.state(), list, true));
+      case AdminRequest.ListEnrolledPeers(var known) ->
+          completedFuture(new EnrollmentService(term).list(known));
+      case AdminRequest.Revoke(var peer) -> new EnrollmentService(term).revoke(peer);
+      case AdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
+      case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
+      case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
+      case AdminRequest.SetMode(var node, var mode)
+          when mode == NodeMode.DECOMMISSIONING && markers.witness().isEmpty() ->
+          membership
+              .setMode(node, mode)
+              .thenApply(done -> {
+                rollbackDetector.exclude(node);
+                return done;
+              });
+      default ->
+          ClusterException.failure(
+              markers.witness().isPresent() ? Code.FAILED : Code.NOT_LEADER, haltReason().message());
+    };
+  }
+
+  private CompletableFuture<MasterRequest.HeartbeatReply> heartbeat(DatanodeStatus status) {
+    heartbeatNanos.put(status.node(), term.nanos());
+    if (term.state().isAdmitted(status.node())) {
+      term.runInBackground(rollbackDetector.check(status));
+    }
+    return completedFuture(
+        new MasterRequest.HeartbeatReply(
+            term.log().status().members().stream().map(ReplicatedLog.RaftMember::address).toList()));
+  }
+
+  private boolean isUp(String datanode) {
+    var lastHeartbeatNanos = heartbeatNanos.get(datanode);
+    return lastHeartbeatNanos != null && !term.hasElapsed(term.timings().suspect(), lastHeartbeatNanos);
+  }
+
+  private Problem haltReason() {
+    return markers
+        .witness()
+        .map(ClusterProblems::rollbackDetected)
+        .orElseGet(
+            () -> ClusterProblems.historyUnconfirmed(String.join(", ", rollbackDetector.pendingDatanodes())));
+  }
+}

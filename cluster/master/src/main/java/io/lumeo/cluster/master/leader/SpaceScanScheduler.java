@@ -1,0 +1,38 @@
+package io.lumeo.cluster.master.leader;
+
+import io.lumeo.cluster.master.membership.ReplicaReportManager;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
+import java.util.concurrent.CompletableFuture;
+
+/// Schedules the space scan: periodically when it has work to do, and on request.
+public final class SpaceScanScheduler {
+  private final LeaderTerm term;
+  private final ReplicaReportManager reportManager;
+  private CompletableFuture<Ack> periodic = ClusterFutures.done();
+
+  SpaceScanScheduler(LeaderTerm term, ReplicaReportManager reportManager) {
+    this.term = term;
+    this.reportManager = reportManager;
+    var period = term.timings().scan();
+    term.schedule(period, () -> term.schedulePeriodic(period, this::scanIfDue));
+  }
+
+  /// Fetches fresh datanode reports and then scans.
+  CompletableFuture<Ack> refreshAndScan() {
+    return reportManager.refresh().thenCompose(_ -> scan());
+  }
+
+  private void scanIfDue() {
+    if (periodic.isDone() && term.state().isScanDue()) {
+      periodic = scan();
+      term.runInBackground(periodic);
+    }
+  }
+
+  /// Scans using the last reports.
+  public CompletableFuture<Ack> scan() {
+    return term.commit(new MetadataCommand.ScanSpace())
+        .thenCompose(_ -> term.state().isScanUnfinished() ? scan() : ClusterFutures.done());
+  }
+}

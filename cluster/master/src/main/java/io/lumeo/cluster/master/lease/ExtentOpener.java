@@ -1,0 +1,236 @@
+package io.lumeo.cluster.master.lease;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Opens extents for a lease holder. Each open starts a new generation: reserve it, prepare the
+/// replicas, commit it. The same steps create a copy-on-write child and evict a failed replica.
+public final class ExtentOpener {
+  private static final Logger LOG = System.getLogger(ExtentOpener.class.getName());
+
+  private record SlotKey(String volume, int slot) {}
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final ExtentOpenBarrier openBarrier;
+  private final ReplicaFencer fencer;
+
+  /// The slots that are being opened, each with its pid once known.
+  private final Map<SlotKey, Long> inProgress = new HashMap<>();
+
+  public ExtentOpener(LeaderTerm term, ExtentOpenBarrier openBarrier, ReplicaFencer fencer) {
+    this.term = term;
+    this.state = term.state();
+    this.openBarrier = openBarrier;
+    this.fencer = fencer;
+  }
+
+  boolean isOpening(long pid) {
+    return inProgress.containsValue(pid);
+  }
+
+  public CompletableFuture<ExtentSlot> open(MasterRequest.OpenSlot request) {
+    var key = new SlotKey(request.lease().volume(), request.slot());
+    return term.awaitCondition(
+            () -> !inProgress.containsKey(key) && !isBlocked(key), term.timings().heartbeat())
+        .thenCompose(free -> {
+          if (!free) {
+            return ClusterException.failure(
+                Code.BUSY, "the extent is being opened, copied or snapshotted");
+          }
+          inProgress.put(key, 0L);
+          return ClusterFutures.andFinally(
+              begin(key, request),
+              () -> {
+                inProgress.remove(key);
+                term.signalWaiters();
+              });
+        });
+  }
+
+  public CompletableFuture<Ack> close(MasterRequest.CloseExtents request) {
+    var parts = new ArrayList<CompletableFuture<Ack>>();
+    var extents = request.extents();
+    for (int first = 0; first < extents.size(); first += MetadataCommandCodec.MAX_LIST_SIZE) {
+      var part = extents.subList(first, Math.min(extents.size(), first + MetadataCommandCodec.MAX_LIST_SIZE));
+      parts.add(
+          term.commit(
+              new MetadataCommand.CloseExtents(
+                  request.lease().volume(),
+                  request.lease().epoch(),
+                  part.stream().map(MasterRequest.ExtentGeneration::pid).toList(),
+                  part.stream().map(MasterRequest.ExtentGeneration::generation).toList())));
+    }
+    return ClusterFutures.all(parts);
+  }
+
+  /// An open extent is never blocked: its gateway needs the new generation to flush and close it.
+  private boolean isBlocked(SlotKey key) {
+    return extentAt(key)
+        .filter(extent -> extent.phase() != ExtentMetadata.Phase.OPEN)
+        .filter(extent -> openBarrier.isBlocked(key.volume(), extent.pid()))
+        .isPresent();
+  }
+
+  private CompletableFuture<ExtentSlot> begin(SlotKey key, MasterRequest.OpenSlot request) {
+    var extent = extentAt(key).orElse(null);
+    if (extent == null
+        || extent.phase() == ExtentMetadata.Phase.LOST
+        || state.lease(key.volume()).filter(it -> it.lease().equals(request.lease())).isEmpty()) {
+      // Let the state machine produce the precise error.
+      return attempt(key, request, Map.of());
+    }
+    boolean open = extent.phase() == ExtentMetadata.Phase.OPEN;
+    if (open && extent.generation() > request.seenGeneration()) {
+      return completedFuture(state.slot(key.volume(), key.slot()).orElseThrow());
+    }
+    long up = extent.current().stream().filter(node -> !fencer.allDown(List.of(node))).count();
+    if (extent.phase() == ExtentMetadata.Phase.RECOVERING
+        || (extent.generation() != 0 && up < (open ? 1 : minReplicas(key)))) {
+      return failBusyAfterDelay(key, extent);
+    }
+    return attempt(key, request, Map.of());
+  }
+
+  /// If a replica fails, starts over without it, so that no replica stores a committed generation
+  /// that it is not part of.
+  private CompletableFuture<ExtentSlot> attempt(
+      SlotKey key, MasterRequest.OpenSlot request, Map<String, Code> failed) {
+    var lease = request.lease();
+    return term.propose(new MetadataCommand.BeginOpen(lease.volume(), lease.epoch(), key.slot()))
+        .thenCompose(begun -> {
+          inProgress.put(key, begun.pid());
+          var extent = pending(begun).orElse(null);
+          if (extent == null) {
+            return superseded();
+          }
+          var candidates = candidates(extent, failed);
+          if (candidates.size() < minReplicas(key)) {
+            return abort(key, extent, failed);
+          }
+          var suspected =
+              extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
+          long trusted = candidates.stream().filter(node -> !suspected.contains(node)).count();
+          if (extent.phase() == ExtentMetadata.Phase.OPEN && trusted > 0 && trusted < minReplicas(key)) {
+            // Keeping the replica that the gateway reported as failed would make it fail forever.
+            return abort(key, extent, failed);
+          }
+          var targets = fencer.chooseReplicas(candidates, suspected, minReplicas(key));
+          var session =
+              extent.phase() == ExtentMetadata.Phase.OPEN
+                  ? DatanodeRequest.SessionMode.REPLAY
+                  : DatanodeRequest.SessionMode.FRESH;
+          return fencer
+              .prepare(extent, targets, session)
+              .thenCompose(result -> {
+                if (result.failed().isEmpty()) {
+                  return commit(key, lease, extent, targets);
+                }
+                var allFailed = new TreeMap<>(failed);
+                allFailed.putAll(result.failed());
+                return candidates(extent, allFailed).size() < minReplicas(key)
+                    ? abort(key, extent, allFailed)
+                    : attempt(key, request, allFailed);
+              });
+        });
+  }
+
+  private CompletableFuture<ExtentSlot> commit(
+      SlotKey key, VolumeLease lease, ExtentMetadata extent, List<String> current) {
+    var command =
+        new MetadataCommand.CommitOpen(
+            lease.volume(), lease.epoch(), key.slot(), extent.pid(), extent.pendingGeneration(), current);
+    return ClusterFutures.recover(
+            term.commit(command),
+            failure -> failure.code() == Code.STALE ? superseded() : failedFuture(failure))
+        .thenCompose(_ -> {
+          if (!current.containsAll(extent.current())) {
+            LOG.log(
+                Level.WARNING,
+                () ->
+                    "extent %d continues with replicas %s (previously %s)"
+                        .formatted(extent.pid(), current, extent.current()));
+          }
+          return state
+              .slot(key.volume(), key.slot())
+              .filter(slot -> slot.generation() == extent.pendingGeneration())
+              .map(CompletableFuture::completedFuture)
+              .orElseGet(ExtentOpener::superseded);
+        });
+  }
+
+  /// Repair adds replicas only to closed extents, so an extent with too few is closed on the
+  /// gateway's behalf. The gateway keeps its unflushed writes and resends them after reopening.
+  private CompletableFuture<ExtentSlot> abort(SlotKey key, ExtentMetadata extent, Map<String, Code> failed) {
+    if (extent.phase() == ExtentMetadata.Phase.OPEN && candidates(extent, failed).isEmpty()) {
+      return failBusyAfterDelay(key, extent);
+    }
+    boolean full = !failed.isEmpty() && failed.values().stream().allMatch(Code.NO_SPACE::equals);
+    return ClusterFutures.recover(
+            term.commit(new MetadataCommand.AbortOpen(extent.pid(), extent.version())), _ -> superseded())
+        .thenCompose(_ ->
+            full && extent.phase() == ExtentMetadata.Phase.CLOSED
+                ? ClusterException.failure(
+                    Code.NO_SPACE,
+                    "the datanodes %s are full; delete snapshots, or add a disk or a datanode"
+                        .formatted(String.join(", ", failed.keySet())))
+                : failBusyAfterDelay(key, extent));
+  }
+
+  /// Delays the reply, so that a gateway that retries immediately does not flood the log.
+  private CompletableFuture<ExtentSlot> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
+    var message =
+        "extent %d needs %d of its replicas on %s; writes wait until they are back or replaced"
+            .formatted(extent.pid(), minReplicas(key), String.join(", ", extent.located()));
+    return term.sleep(term.timings().heartbeat().dividedBy(2))
+        .thenCompose(_ -> ClusterException.failure(Code.BUSY, message));
+  }
+
+  private static List<String> candidates(ExtentMetadata extent, Map<String, Code> failed) {
+    return (extent.generation() == 0 ? extent.located() : extent.current())
+        .stream().filter(node -> !failed.containsKey(node)).toList();
+  }
+
+  private Optional<ExtentMetadata> pending(MetadataCommandResult.Applied begun) {
+    return state.extent(begun.pid()).filter(extent -> extent.pendingGeneration() == begun.commandIndex());
+  }
+
+  private Optional<ExtentMetadata> extentAt(SlotKey key) {
+    return state.slot(key.volume(), key.slot()).flatMap(slot -> state.extent(slot.pid()));
+  }
+
+  private int minReplicas(SlotKey key) {
+    return state
+        .volume(key.volume())
+        .map(it -> Math.max(1, it.options().minReplicas()))
+        .orElse(1);
+  }
+
+  private static <T> CompletableFuture<T> superseded() {
+    return ClusterException.failure(Code.BUSY, "the extent changed while it was being opened");
+  }
+}

@@ -1,0 +1,181 @@
+package io.lumeo.cluster.master.lease;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.repair.ResyncCoordinator;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Ack;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Recovers the extents that a gateway left open: fences their replicas in a new generation,
+/// reconciles them, and commits the result.
+public final class ExtentRecoveryManager {
+  private static final Logger LOG = System.getLogger(ExtentRecoveryManager.class.getName());
+  private static final int MAX_RUNNING = 128;
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final ReplicaFencer fencer;
+  private final ResyncCoordinator resyncCoordinator;
+  private final Set<Long> running = new HashSet<>();
+  private final Set<Long> stuck = new HashSet<>();
+  private long cursor;
+
+  public ExtentRecoveryManager(LeaderTerm term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
+    this.term = term;
+    this.state = term.state();
+    this.fencer = fencer;
+    this.resyncCoordinator = resyncCoordinator;
+    term.schedulePeriodic(term.timings().heartbeat().dividedBy(4), this::startMore);
+  }
+
+  /// Returns the extents that block a lease on their volume because no replica has responded.
+  public List<ExtentMetadata> stuckExtents() {
+    stuck.removeIf(pid -> recovering(pid).isEmpty());
+    return stuck.stream()
+        .flatMap(pid -> recovering(pid).stream())
+        .filter(extent -> extent.phase() != ExtentMetadata.Phase.LOST)
+        .toList();
+  }
+
+  private void startMore() {
+    int freeSlots = MAX_RUNNING - running.size();
+    var page = state.recoveringExtents(cursor, freeSlots);
+    if (freeSlots > 0) {
+      cursor = page.size() < freeSlots ? 0 : page.getLast().pid();
+    }
+    for (var extent : page) {
+      long pid = extent.pid();
+      if (fencer.allDown(extent.current())) {
+        stuck.add(pid);
+      } else if (running.add(pid)) {
+        term.onComplete(
+            attempt(pid, Set.of(), false),
+            _ -> {
+              running.remove(pid);
+              stuck.remove(pid);
+            },
+            failure -> {
+              LOG.log(Level.DEBUG, "extent recovery failed; will retry", failure);
+              term.schedule(term.timings().heartbeat(), () -> running.remove(pid));
+            });
+      }
+    }
+  }
+
+  /// If a replica fails, starts over without it, as when opening an extent.
+  ///
+  /// @param resyncFailed whether an earlier reconciliation failed
+  private CompletableFuture<Ack> attempt(long pid, Set<String> failed, boolean resyncFailed) {
+    return term.propose(new MetadataCommand.BeginRecovery(List.of(pid)))
+        .thenCompose(begun -> {
+          var extent = recovering(pid).filter(it -> it.pendingGeneration() == begun.commandIndex()).orElse(null);
+          if (extent == null) {
+            return ClusterFutures.done();
+          }
+          var candidates =
+              extent.current().stream().filter(node -> !failed.contains(node)).toList();
+          if (candidates.isEmpty()) {
+            stuck.add(pid);
+            return markIfLost(extent)
+                .thenCompose(_ ->
+                    ClusterException.failure(
+                        Code.BUSY, "no replica of extent " + pid + " is responding"));
+          }
+          return fencer
+              .prepare(
+                  extent, fencer.chooseReplicas(candidates, List.of(), 1), DatanodeRequest.SessionMode.NONE)
+              .thenCompose(result ->
+                  result.failed().isEmpty()
+                      ? reconcile(extent, result.prepared(), failed, resyncFailed)
+                      : attempt(pid, union(failed, result.failed().keySet()), resyncFailed));
+        });
+  }
+
+  /// An unreachable datanode may still accept the last gateway's writes and uphold its lease. A
+  /// datanode that reports the replica missing does neither.
+  private CompletableFuture<Ack> markIfLost(ExtentMetadata extent) {
+    if (extent.phase() == ExtentMetadata.Phase.LOST) {
+      return ClusterFutures.done();
+    }
+    return ReplicaHealthCheck.run(term, extent, extent.current())
+        .thenCompose(found ->
+            found.nodes(ReplicaHealthCheck.ReplicaHealth.LOST).containsAll(extent.current())
+                ? term.commit(new MetadataCommand.MarkLost(extent.pid(), extent.version()))
+                : ClusterFutures.done());
+  }
+
+  /// Every replica has all flushed writes, so any could be the source. The one with the highest
+  /// session position also has every acknowledged write.
+  private CompletableFuture<Ack> reconcile(
+      ExtentMetadata extent,
+      Map<String, DatanodeRequest.PrepareResult> prepared,
+      Set<String> failed,
+      boolean resyncFailed) {
+    var positions = new HashMap<String, DatanodeRequest.@Nullable SessionPosition>();
+    prepared.forEach((node, result) -> positions.put(node, result.position()));
+    var nodes = new ArrayList<>(prepared.keySet());
+    nodes.sort(
+        Comparator.comparing(
+            positions::get,
+            Comparator.nullsLast(
+                Comparator.comparingLong(DatanodeRequest.SessionPosition::generation)
+                    .thenComparingLong(DatanodeRequest.SessionPosition::sequence)
+                    .reversed())));
+    var reference = positions.get(nodes.getFirst());
+    var differing =
+        nodes.stream()
+            .filter(
+                node -> nodes.size() > 1 && (reference == null || !reference.equals(positions.get(node))))
+            .toList();
+    return ClusterFutures.collectFailures(
+            differing,
+            node -> resyncCoordinator.reconcile(extent, node, extent.pendingGeneration(), extent.pendingGeneration(), nodes))
+        .thenCompose(failures -> {
+          if (failures.isEmpty()) {
+            return commit(extent, nodes);
+          }
+          // The first failure may be caused by a source, which the next prepare will detect.
+          var evicted = new TreeSet<>(resyncFailed ? failures.keySet() : Set.of());
+          if (evicted.containsAll(nodes)) {
+            evicted.remove(nodes.getFirst());
+          }
+          return attempt(extent.pid(), union(failed, evicted), true);
+        });
+  }
+
+  private CompletableFuture<Ack> commit(ExtentMetadata extent, List<String> nodes) {
+    var current = extent.current().stream().filter(nodes::contains).toList();
+    LOG.log(Level.DEBUG, () -> "recovered extent %d on %s".formatted(extent.pid(), current));
+    return term.commit(
+        new MetadataCommand.CommitRecovery(
+            extent.pendingGeneration(), List.of(new MetadataCommand.RecoveredExtent(extent.pid(), current))));
+  }
+
+  private Optional<ExtentMetadata> recovering(long pid) {
+    return state.extent(pid).filter(extent -> extent.phase().needsRecovery());
+  }
+
+  private static Set<String> union(Set<String> some, Set<String> others) {
+    var all = new TreeSet<>(some);
+    all.addAll(others);
+    return all;
+  }
+}

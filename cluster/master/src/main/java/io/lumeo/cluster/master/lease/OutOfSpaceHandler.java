@@ -1,0 +1,158 @@
+package io.lumeo.cluster.master.lease;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.repair.ReplicaMover;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.PlacementResult;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.MasterRequest;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/// Relocates an extent whose datanodes are all full, while its writer waits. A child is created on
+/// its parent's datanodes, so a write could otherwise run out of space in a cluster with plenty
+/// free.
+///
+/// This is best effort: if it fails, the retried write reports the error.
+public final class OutOfSpaceHandler {
+  private static final Logger LOG = System.getLogger(OutOfSpaceHandler.class.getName());
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final FailureDetector detector;
+  private final DrainCoordinator drainCoordinator;
+  private final ReplicaMover mover;
+  private final Set<Long> moving = new HashSet<>();
+
+  public OutOfSpaceHandler(LeaderTerm term, FailureDetector detector, DrainCoordinator drainCoordinator, ReplicaMover mover) {
+    this.term = term;
+    this.state = term.state();
+    this.detector = detector;
+    this.drainCoordinator = drainCoordinator;
+    this.mover = mover;
+  }
+
+  public CompletableFuture<Ack> relocate(MasterRequest.RelocateExtent request) {
+    var extent =
+        state
+            .slot(request.lease().volume(), request.slot())
+            .flatMap(slot -> state.extent(slot.pid()))
+            .orElse(null);
+    if (extent == null) {
+      return ClusterFutures.done();
+    }
+    long pid = extent.pid();
+    if (!moving.contains(pid) && isStuck(extent, request) && hasEnoughTargets(extent, request)) {
+      moving.add(pid);
+      term.runInBackground(
+          ClusterFutures.andFinally(
+              move(extent, request.full()),
+              () -> {
+                moving.remove(pid);
+                term.signalWaiters();
+              }));
+    }
+    return term.awaitCondition(() -> !moving.contains(pid), term.timings().heartbeat())
+        .thenCompose(ended ->
+            ended
+                ? ClusterFutures.done()
+                : ClusterException.failure(
+                    Code.BUSY, "the extent is being moved to datanodes with free space"));
+  }
+
+  /// False if the request is a delayed duplicate and the gateway is writing in a later generation.
+  private static boolean isStuck(ExtentMetadata extent, MasterRequest.RelocateExtent request) {
+    return extent.generation() != 0
+        && request.full().containsAll(extent.current())
+        && (extent.phase() != ExtentMetadata.Phase.OPEN || extent.generation() == request.seenGeneration());
+  }
+
+  /// Replicas that stay behind will be evicted, so at least the volume's minimum must move.
+  private boolean hasEnoughTargets(ExtentMetadata extent, MasterRequest.RelocateExtent request) {
+    var excluded = excludedNodes(request.full());
+    int needed = state.volume(request.lease().volume()).orElseThrow().options().minReplicas();
+    for (int found = 0; found < needed; found++) {
+      if (!(state.placeReplica(extent.pid(), excluded) instanceof PlacementResult.Found(var node))) {
+        return false;
+      }
+      excluded.add(node);
+    }
+    return true;
+  }
+
+  /// The gateway cannot flush and therefore cannot close the extent, so it is closed forcibly.
+  private CompletableFuture<Ack> move(ExtentMetadata extent, List<String> full) {
+    long pid = extent.pid();
+    LOG.log(
+        Level.WARNING,
+        () -> "datanodes %s are full; relocating extent %d".formatted(full, pid));
+    var aborted =
+        extent.phase() == ExtentMetadata.Phase.OPEN
+            ? term.commit(new MetadataCommand.AbortOpen(pid, extent.version()))
+            : ClusterFutures.done();
+    return aborted.thenCompose(_ ->
+        drainCoordinator.withExtentClosed(
+            pid,
+            _ ->
+                term.awaitCondition(() -> !mover.isClaimed(pid), term.timings().down())
+                    .thenCompose(free ->
+                        free
+                            ? mover.claim(List.of(pid), () -> replace(pid, full))
+                            : ClusterFutures.done())));
+  }
+
+  /// Replaces the replicas on full datanodes one by one, as long as a target exists.
+  private CompletableFuture<Ack> replace(long pid, List<String> full) {
+    var steps = ClusterFutures.done();
+    for (var from : full) {
+      steps =
+          steps.thenCompose(_ ->
+              state.placeReplica(pid, excludedNodes(full)) instanceof PlacementResult.Found(var to)
+                      && !isFullyRelocated(pid, full)
+                  ? mover
+                      .copyUnthrottled(pid, to, "overflow")
+                      .thenCompose(_ -> dropIfSurplus(pid, from))
+                  : ClusterFutures.done());
+    }
+    return steps;
+  }
+
+  /// Repair may have added some of the replicas meanwhile.
+  private boolean isFullyRelocated(long pid, List<String> full) {
+    return state
+        .extent(pid)
+        .filter(it ->
+            it.current().stream().filter(node -> !full.contains(node)).count() < it.replicas())
+        .isEmpty();
+  }
+
+  private CompletableFuture<Ack> dropIfSurplus(long pid, String node) {
+    return state.extent(pid).filter(it -> it.current().size() > it.replicas()).isPresent()
+        ? mover.drop(pid, node)
+        : ClusterFutures.done();
+  }
+
+  /// A target needs space for a full extent, or the extent would soon have to move again.
+  private Set<String> excludedNodes(List<String> full) {
+    var excluded = new TreeSet<>(full);
+    for (var node : state.nodes()) {
+      var space = state.space(node.id()).orElseThrow();
+      if (!detector.isResponsive(node.id())
+          || space.validBytes() - space.usedBytes() < state.geometry().extentBytes()) {
+        excluded.add(node.id());
+      }
+    }
+    return excluded;
+  }
+}

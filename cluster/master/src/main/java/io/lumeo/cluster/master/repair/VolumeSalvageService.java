@@ -1,0 +1,77 @@
+package io.lumeo.cluster.master.repair;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
+import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.problem.RemedyAction;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Makes a volume usable again after it has lost all replicas of some extents.
+public final class VolumeSalvageService {
+  private static final int MAX_LISTED = 10_000;
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final FailureDetector detector;
+  private final ReplicaRepairer repairer;
+  private final VolumeChangeCoordinator changeCoordinator;
+
+  public VolumeSalvageService(LeaderTerm term, FailureDetector detector, ReplicaRepairer repairer, VolumeChangeCoordinator changeCoordinator) {
+    this.term = term;
+    this.state = term.state();
+    this.detector = detector;
+    this.repairer = repairer;
+    this.changeCoordinator = changeCoordinator;
+  }
+
+  public AdminRequest.ExtentPage listUnreadable(String uuid) {
+    return new AdminRequest.ExtentPage(
+        state.unreadableExtents(uuid, repairer.lostExtents()).stream().limit(MAX_LISTED).toList());
+  }
+
+  public CompletableFuture<Ack> salvage(AdminRequest.Salvage request) {
+    if (request.pids().size() > AdminRequest.Salvage.MAX_PIDS) {
+      return ClusterException.failure(
+          Code.INVALID,
+          "at most %d extents can be salvaged per request; split the request"
+              .formatted(AdminRequest.Salvage.MAX_PIDS));
+    }
+    var command = new MetadataCommand.Salvage(request.volume(), request.pids(), request.discard());
+    return changeCoordinator.commitWhenDetached(
+        request.volume(),
+        () ->
+            ClusterFutures.all(
+                    request.pids().stream()
+                        .flatMap(pid -> state.extent(pid).stream())
+                        .map(this::requireLost)
+                        .toList())
+                .thenCompose(_ -> term.commit(command)));
+  }
+
+  /// Checks again, because a disk may have returned since the operator listed the extents.
+  private CompletableFuture<Ack> requireLost(ExtentMetadata extent) {
+    return ReplicaHealthCheck.run(term, extent, upNodes(extent))
+        .thenCompose(found ->
+            found.nodes(ReplicaHealthCheck.ReplicaHealth.LOST).containsAll(upNodes(extent))
+                ? ClusterFutures.done()
+                : ClusterException.failure(
+                    Code.REFUSED,
+                    "cannot salvage extent %d: it may have a replica on %s"
+                        .formatted(extent.pid(), String.join(" or ", upNodes(extent))),
+                    RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
+  }
+
+  private List<String> upNodes(ExtentMetadata extent) {
+    return extent.current().stream().filter(detector::isUp).toList();
+  }
+}

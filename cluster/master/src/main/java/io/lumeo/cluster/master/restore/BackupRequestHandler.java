@@ -1,0 +1,152 @@
+package io.lumeo.cluster.master.restore;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.problem.Problem;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Serves state snapshots for backups, and holds the extents of a data backup while its client
+/// renews the hold.
+public final class BackupRequestHandler {
+  private static final Logger LOG = System.getLogger(BackupRequestHandler.class.getName());
+  private static final int PART_BYTES = 256 << 10;
+  private static final int MAX_IMAGES = 2;
+
+  /// A backup is aborted after its client has been inactive for this long.
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
+
+  private record CachedSnapshot(MemorySegment bytes, long savedNanos) {}
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final DrainCoordinator drainCoordinator;
+  private final OrphanExtentTracker orphanTracker;
+
+  /// Keyed by backup id, oldest first.
+  private final LinkedHashMap<String, CachedSnapshot> images = new LinkedHashMap<>();
+
+  private long heldNanos;
+
+  public BackupRequestHandler(LeaderTerm term, DrainCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
+    this.term = term;
+    this.state = term.state();
+    this.drainCoordinator = drainCoordinator;
+    this.orphanTracker = orphanTracker;
+    heldNanos = term.nanos();
+    term.schedulePeriodic(term.timings().scan(), this::expire);
+  }
+
+  public CompletableFuture<? extends Record> handle(AdminRequest.BackupRequest<?> request) {
+    return switch (request) {
+      case AdminRequest.Backup backup -> readPart(backup);
+      case AdminRequest.HoldBackup hold -> hold(hold);
+      case AdminRequest.Restore _ -> orphanTracker.report();
+      case AdminRequest.Adopt adopt -> orphanTracker.adopt(adopt);
+      case AdminRequest.Discard(var orphanId) -> orphanTracker.discard(orphanId);
+    };
+  }
+
+  private CompletableFuture<AdminRequest.BackupPart> readPart(AdminRequest.Backup request) {
+    var id = request.id();
+    if (images.containsKey(id) || request.offset() != 0) {
+      return read(request);
+    }
+    var saved = request.freeze() ? freeze(id) : term.confirmLeadership().thenApply(_ -> save(id));
+    return saved.thenCompose(_ -> read(request));
+  }
+
+  private CompletableFuture<Ack> hold(AdminRequest.HoldBackup request) {
+    if (!request.renew()) {
+      return term.commit(new MetadataCommand.ThawExtents(request.id()));
+    }
+    if (state.dataBackup().filter(request.id()::equals).isEmpty()) {
+      return backupExpired();
+    }
+    heldNanos = term.nanos();
+    return ClusterFutures.done();
+  }
+
+  public Stream<Problem> problems() {
+    return Stream.concat(
+        orphanTracker.problems(), state.dataBackup().stream().map(_ -> ClusterProblems.backupRunning()));
+  }
+
+  private CompletableFuture<Ack> freeze(String id) {
+    var leased = state.leases().stream().map(holder -> holder.lease().volume());
+    var recovering =
+        state.recoveringExtents(0, Integer.MAX_VALUE).stream()
+            .map(extent -> requireNonNull(extent.writer()));
+    var written = Stream.concat(leased, recovering).collect(Collectors.toCollection(TreeSet::new));
+    return drainCoordinator.withVolumesClosed(
+        written,
+        () ->
+            term.commit(new MetadataCommand.FreezeExtents(id))
+                .thenApply(_ -> {
+                  heldNanos = term.nanos();
+                  return save(id);
+                }));
+  }
+
+  /// A retried request must not replace a snapshot that the client has started to read.
+  private Ack save(String id) {
+    var bytes = new ByteArrayOutputStream();
+    try {
+      state.save(bytes);
+    } catch (IOException e) {
+      throw new AssertionError("in-memory write failed", e);
+    }
+    images.putIfAbsent(id, new CachedSnapshot(MemorySegment.ofArray(bytes.toByteArray()), term.nanos()));
+    if (images.size() > MAX_IMAGES) {
+      images.pollFirstEntry();
+    }
+    return Ack.OK;
+  }
+
+  private CompletableFuture<AdminRequest.BackupPart> read(AdminRequest.Backup request) {
+    var image = images.get(request.id());
+    if (image == null || request.offset() < 0 || request.offset() > image.bytes().byteSize()) {
+      return backupExpired();
+    }
+    long totalBytes = image.bytes().byteSize();
+    var part =
+        image
+            .bytes()
+            .asSlice(request.offset(), Math.min(PART_BYTES, totalBytes - request.offset()));
+    return completedFuture(new AdminRequest.BackupPart(totalBytes, part));
+  }
+
+  private void expire() {
+    images.values().removeIf(image -> term.hasElapsed(IDLE_TIMEOUT, image.savedNanos()));
+    var backup = state.dataBackup();
+    if (backup.isPresent() && term.hasElapsed(IDLE_TIMEOUT, heldNanos)) {
+      LOG.log(Level.WARNING, "aborting a data backup: its client stopped responding");
+      term.runInBackground(term.commit(new MetadataCommand.ThawExtents(backup.get())));
+    }
+  }
+
+  private static <T> CompletableFuture<T> backupExpired() {
+    return ClusterException.failure(
+        Code.STALE, "the backup was aborted by the masters; start it again");
+  }
+}

@@ -1,0 +1,125 @@
+package io.lumeo.cluster.master.restore;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.master.leader.ClusterFutures;
+import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.problem.Problem;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// Tracks the orphan extents and stale datanodes that an operator must resolve after a restore. A
+/// stale datanode missed the restore and may hold the latest generation of any extent. It is
+/// therefore excluded until it is empty, and its replicas are neither read nor garbage-collected.
+public final class OrphanExtentTracker {
+  private static final Logger LOG = System.getLogger(OrphanExtentTracker.class.getName());
+
+  private final LeaderTerm term;
+  private final ClusterState state;
+  private final Map<String, DatanodeStatus> staleDatanodes = new TreeMap<>();
+
+  public OrphanExtentTracker(LeaderTerm term) {
+    this.term = term;
+    this.state = term.state();
+  }
+
+  /// Admits a datanode that is not yet [admitted][ClusterState#isAdmitted]. Fails unless it is
+  /// empty.
+  public CompletableFuture<Ack> admit(DatanodeStatus status) {
+    var node = status.node();
+    return replicas(status, 1)
+        .thenCompose(pids -> {
+          if (pids.isEmpty() || state.isAdmitted(node)) {
+            staleDatanodes.remove(node);
+            return term.commit(new MetadataCommand.AdmitDatanode(node));
+          }
+          if (staleDatanodes.put(node, status) == null) {
+            LOG.log(Level.WARNING, () -> exclusionMessage(node));
+          }
+          return ClusterException.failure(Code.REFUSED, exclusionMessage(node));
+        });
+  }
+
+  CompletableFuture<RestoreReport> report() {
+    return term.confirmLeadership()
+        .thenCompose(_ ->
+            state
+                .restoreReport(List.copyOf(staleDatanodes.keySet()))
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() ->
+                    ClusterException.failure(
+                        Code.NOT_FOUND, "these masters were not restored from a backup")));
+  }
+
+  CompletableFuture<Ack> adopt(AdminRequest.Adopt request) {
+    return term.commit(
+        new MetadataCommand.AdoptOrphans(
+            request.orphanId(), request.uuid(), request.name(), request.baseSnapshot(), term.loop().now()));
+  }
+
+  CompletableFuture<Ack> discard(String id) {
+    var staleDatanode = staleDatanodes.get(id);
+    return staleDatanode == null
+        ? term.commit(new MetadataCommand.DiscardOrphans(id))
+        : ClusterFutures.recover(
+            deleteAllReplicas(staleDatanode),
+            failure ->
+                failure.code() == Code.UNREACHABLE
+                    ? ClusterException.failure(
+                        Code.REFUSED, "datanode " + id + " is not responding; start it")
+                    : failedFuture(failure));
+  }
+
+  Stream<Problem> problems() {
+    var problems = new ArrayList<Problem>();
+    staleDatanodes.keySet().forEach(node -> problems.add(ClusterProblems.datanodeStale(node)));
+    if (state.orphanExtentCount() > 0) {
+      problems.add(ClusterProblems.extentsOrphaned(state.orphanExtentCount()));
+    }
+    if (state.files().heldSegmentCount() > 0) {
+      problems.add(ClusterProblems.segmentsHeld(state.files().heldSegmentCount()));
+    }
+    return problems.stream();
+  }
+
+  private CompletableFuture<Ack> deleteAllReplicas(DatanodeStatus status) {
+    long commandIndex = state.lastCommandIndex();
+    return replicas(status, MetadataCommandCodec.MAX_LIST_SIZE)
+        .thenCompose(pids ->
+            pids.isEmpty() || state.isAdmitted(status.node())
+                ? admit(status)
+                : term.call(
+                        status.address(),
+                        new DatanodeRequest.DeleteReplicas(commandIndex, pids),
+                        term.timings().down())
+                    .thenCompose(_ -> deleteAllReplicas(status)));
+  }
+
+  private CompletableFuture<List<Long>> replicas(DatanodeStatus status, int limit) {
+    var request = new DatanodeRequest.ListReplicas(status.incarnation(), 0, 0, limit);
+    return term.call(status.address(), request, term.timings().replica())
+        .thenApply(reports ->
+            reports.replicas().stream().map(DatanodeRequest.ReplicaReport::pid).toList());
+  }
+
+  private static String exclusionMessage(String node) {
+    return ClusterProblems.datanodeStale(node).message();
+  }
+}

@@ -1,0 +1,279 @@
+package io.lumeo.cluster.metadata;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.metadata.files.FileQueryExecutor;
+import io.lumeo.cluster.metadata.files.FilePaths;
+import io.lumeo.cluster.metadata.files.FileMetadataTables;
+import io.lumeo.cluster.metadata.files.FileVersionRetention;
+import io.lumeo.cluster.metadata.files.FileSegmentRow;
+import io.lumeo.cluster.metadata.files.FileSpanRow;
+import io.lumeo.cluster.metadata.files.UploadRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// A read-only view of the file metadata in [ClusterState]. Do not retain it: loading a snapshot
+/// replaces the underlying tables. Not thread-safe.
+public final class FileMetadataView {
+  private static final int PAGE_SPANS = 128;
+  private static final int PAGE_ROWS = 1000;
+  private static final int PAGE_PROPERTIES = 50;
+
+  /// A segment that can still receive spans.
+  ///
+  /// @param busy whether it is leased or being recovered
+  /// @param empty whether it has no spans and is not [held][#heldSegmentCount]
+  /// @param sparse whether it is empty or mostly garbage
+  /// @param full whether it is full or [held][#heldSegmentCount]
+  /// @param writtenAt when it last received a span
+  public record UnsealedSegment(
+      FileSegment segment,
+      boolean busy,
+      boolean empty,
+      boolean sparse,
+      boolean full,
+      Instant writtenAt) {}
+
+  /// The page that one [io.lumeo.cluster.protocol.files.FileChange.ExpireVersions] would process.
+  ///
+  /// @param due whether it would purge anything
+  /// @param last the path after which the next page begins
+  public record ExpiryPage(boolean due, String last) {}
+
+  private final MetadataTables tables;
+  private final FileMetadataTables files;
+
+  FileMetadataView(MetadataTables tables) {
+    this.tables = tables;
+    this.files = tables.files;
+  }
+
+  // Files
+
+  public Optional<FileVersion> head(String path) {
+    return Optional.ofNullable(files.latest(path)).map(row -> row.view(true));
+  }
+
+  public Optional<FileVersion> version(long id) {
+    return Optional.ofNullable(files.versions.get(id))
+        .map(row -> row.view(row.equals(files.latest(row.path))));
+  }
+
+  public FilePage list(FileQuery query) {
+    return new FileQueryExecutor(files, query).page();
+  }
+
+  /// Handles a [FileRequest.LocateSpans].
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the version does not exist
+  public FileRequest.SpanPage locate(long version, long position) throws ClusterException {
+    var row = files.versions.get(version);
+    if (row == null) {
+      throw FileVersion.notFound(version);
+    }
+    var first = row.locate(position);
+    return spanPage(first.position(), row.spans, first.number());
+  }
+
+  /// A page of the versions and delete markers, ascending by id.
+  public List<FileVersion> versions(long afterId, int limit) {
+    return files.versions.tailMap(afterId, false).keySet().stream()
+        .limit(limit)
+        .flatMap(id -> version(id).stream())
+        .toList();
+  }
+
+  /// Returns the bytes per segment of a version, which must exist.
+  public SortedMap<Long, Long> bytesBySegment(long version) {
+    var bytes = new TreeMap<Long, Long>();
+    for (var span : requireNonNull(files.versions.get(version)).spans) {
+      bytes.merge(span.segment.id, (long) span.lengthBytes, Long::sum);
+    }
+    return bytes;
+  }
+
+  /// Returns the number of versions and delete markers.
+  public int versionCount() {
+    return files.versions.size();
+  }
+
+  /// Returns the used fraction of the memory limit for file metadata. At 1 or above, new files are
+  /// rejected.
+  public double memoryRatio() {
+    return (double) files.memoryBytes / FileMetadataTables.MAX_MEMORY_BYTES;
+  }
+
+  /// Computes the file statistics. Scans all segments.
+  public FileTotals totals() {
+    long liveBytes = 0;
+    long garbageBytes = 0;
+    for (var segment : files.segments.values()) {
+      liveBytes += segment.liveBytes;
+      garbageBytes += segment.garbageBytes(tables.geometry);
+    }
+    return new FileTotals(
+        files.current.size(),
+        files.fileBytes,
+        files.versions.size() - files.current.size(),
+        files.uploads.size() + files.pendingUploads.size(),
+        files.segments.size(),
+        liveBytes,
+        garbageBytes,
+        files.sparse.values().stream().filter(row -> !tables.backups.isHeld(row)).count(),
+        files.memoryBytes);
+  }
+
+  // Uploads, rules and properties
+
+  public FileRequest.UploadPartPage parts(long upload, int afterPart) {
+    var row = files.uploads.get(upload);
+    if (row == null) {
+      return new FileRequest.UploadPartPage(null, List.of());
+    }
+    var parts = row.parts.tailMap(afterPart, false).values().stream().limit(PAGE_ROWS);
+    return new FileRequest.UploadPartPage(row.upload, parts.map(UploadRow.PartRow::part).toList());
+  }
+
+  public List<MultipartUpload> uploads(FileRequest.ListUploads page) {
+    var after =
+        Collections.max(
+            List.of(
+                new UploadRow.Key(page.afterPath(), page.afterId()),
+                new UploadRow.Key(page.prefix(), 0)),
+            UploadRow.Key.ORDER);
+    return files.uploadsByPath.tailMap(after, false).values().stream()
+        .map(row -> row.upload)
+        .takeWhile(upload -> upload.path().startsWith(page.prefix()))
+        .limit(Math.clamp(page.limit(), 0, PAGE_ROWS))
+        .toList();
+  }
+
+  public List<DirectoryRule> rules() {
+    return List.copyOf(files.rules.values());
+  }
+
+  public Optional<String> property(String key) {
+    return Optional.ofNullable(files.properties.get(key));
+  }
+
+  public FileRequest.PropertyPage properties(FileRequest.ListProperties page) {
+    var values = new TreeMap<String, String>();
+    var from = FilePaths.max(page.from(), page.prefix());
+    for (var each : files.properties.tailMap(from, true).entrySet()) {
+      if (!each.getKey().startsWith(page.prefix())) {
+        break;
+      }
+      if (values.size() >= Math.min(page.limit(), PAGE_PROPERTIES)) {
+        return new FileRequest.PropertyPage(values, each.getKey());
+      }
+      values.put(each.getKey(), each.getValue());
+    }
+    return new FileRequest.PropertyPage(values, null);
+  }
+
+  // Segments
+
+  public Optional<FileSegment> segment(long id) {
+    return Optional.ofNullable(files.segments.get(id)).map(this::view);
+  }
+
+  /// Handles a [FileRequest.ListSpans].
+  public FileRequest.SpanPage spans(long segment, int fromOffset) {
+    var row = files.segments.get(segment);
+    return row == null ? spanPage(0, List.of(), 0) : spanPage(0, row.spans, row.indexAt(fromOffset));
+  }
+
+  /// Returns the unsealed segments. Their number is roughly the peak number of concurrent writers.
+  public List<UnsealedSegment> unsealedSegments() {
+    return files.unsealed.values().stream().map(this::describe).toList();
+  }
+
+  /// Returns the sealed, sparse segments that are not [held][#heldSegmentCount].
+  ///
+  /// @param empty true for segments without spans, false for those with spans
+  public List<Long> sparseSegments(boolean empty) {
+    return files.sparse.values().stream()
+        .filter(row -> row.spans.isEmpty() == empty && !tables.backups.isHeld(row))
+        .map(row -> row.id)
+        .toList();
+  }
+
+  /// Returns the number of held segments. They may contain files uploaded after the backup from
+  /// which the masters were restored, so they are left untouched.
+  public long heldSegmentCount() {
+    return tables.backups.changedVolumes.stream().filter(it -> FileSegment.isHidden(it.name())).count();
+  }
+
+  // Garbage collection
+
+  /// Whether there are no segments, versions or uploads.
+  public boolean isEmpty() {
+    return files.segments.isEmpty() && files.versions.isEmpty() && files.uploads.isEmpty();
+  }
+
+  public Set<Long> pendingUploads() {
+    return new TreeSet<>(files.pendingUploads.keySet());
+  }
+
+  public List<Long> idleUploads(Instant now) {
+    return files.uploads.values().stream()
+        .filter(row -> row.isIdle(now))
+        .map(row -> row.upload.id())
+        .limit(PAGE_ROWS)
+        .toList();
+  }
+
+  /// Returns the next page to expire; empty if no path with old versions follows `after`.
+  public Optional<ExpiryPage> expiry(String after, Instant now) {
+    var paths = FileVersionRetention.page(files, after);
+    boolean due = paths.stream().anyMatch(path -> !FileVersionRetention.expired(files, path, now).isEmpty());
+    return paths.isEmpty() ? Optional.empty() : Optional.of(new ExpiryPage(due, paths.getLast()));
+  }
+
+  private FileRequest.SpanPage spanPage(long position, List<FileSpanRow> spans, int first) {
+    var page = spans.subList(first, Math.min(spans.size(), first + PAGE_SPANS));
+    return new FileRequest.SpanPage(
+        position,
+        page.stream().map(FileSpanRow::view).toList(),
+        page.stream().map(span -> span.segment).distinct().map(this::view).toList());
+  }
+
+  private FileSegment view(FileSegmentRow row) {
+    var slot = new MetadataRowMapper(tables).slot(volume(row), 0);
+    var stripe = volume(row).lineage.stripe;
+    var erasureCoded = stripe == null ? null : new StripeMetadataView(tables).view(stripe);
+    return new FileSegment(row.id, row.endBytes, row.redundancy, slot, erasureCoded);
+  }
+
+  private UnsealedSegment describe(FileSegmentRow row) {
+    return new UnsealedSegment(
+        view(row),
+        tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
+        row.spans.isEmpty() && !tables.backups.isHeld(row),
+        row.isSparse(tables.geometry),
+        row.isFull(tables.geometry) || tables.backups.isHeld(row),
+        row.writtenAt);
+  }
+
+  private ClusterVolumeRow volume(FileSegmentRow row) {
+    return requireNonNull(tables.volumes.get(row.volume()));
+  }
+}

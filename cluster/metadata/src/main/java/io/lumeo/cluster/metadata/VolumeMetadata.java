@@ -1,0 +1,37 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import java.time.Instant;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// The attributes of a volume or snapshot, without its extent table.
+///
+/// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
+///     or rolled back to; it may have been deleted since
+public record VolumeMetadata(
+    String uuid,
+    String name,
+    boolean snapshot,
+    boolean trashed,
+    long sizeBytes,
+    ClusterVolumeChange.Options options,
+    @Nullable String origin,
+    Instant createdAt,
+    SortedSet<String> tags) {
+  /// Returns the provisioning that this volume requires of its extents.
+  public ExtentProvisioning requiredProvisioning() {
+    if (snapshot || trashed) {
+      return ExtentProvisioning.THIN;
+    }
+    if (options.pinned()) {
+      return ExtentProvisioning.PINNED;
+    }
+    return options.thick() ? ExtentProvisioning.THICK : ExtentProvisioning.THIN;
+  }
+
+  public VolumeMetadata withContent(long newSizeBytes, @Nullable String newOrigin) {
+    return new VolumeMetadata(
+        uuid, name, snapshot, trashed, newSizeBytes, options, newOrigin, createdAt, tags);
+  }
+}

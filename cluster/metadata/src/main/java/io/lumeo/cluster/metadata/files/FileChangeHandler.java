@@ -1,0 +1,402 @@
+package io.lumeo.cluster.metadata.files;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.problem.RemedyAction;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Validates and applies [FileChange]s. A rejected change has no effect.
+public final class FileChangeHandler {
+  /// Covers several seconds of changes at peak rate, which is as long as a client retries.
+  private static final int MAX_RECENT_CHANGES = 1 << 16;
+
+  private static final int MAX_RULES = 10_000;
+  private static final int MAX_PROPERTY_BYTES = 20 << 10;
+  private static final int MAX_CHECKSUM_LENGTH = 100;
+
+  private final FileMetadataTables files;
+  private final SegmentChangeHandler segments;
+  private final Instant at;
+
+  /// The id of the object that the change creates.
+  private final long id;
+
+  private FileChangeHandler(MetadataTables tables, Instant at) {
+    this.files = tables.files;
+    this.segments = new SegmentChangeHandler(tables, at);
+    this.at = at;
+    this.id = tables.nextCommandIndex();
+  }
+
+  /// Applies a change and returns the id for its reply.
+  ///
+  /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
+  public static long commit(MetadataTables tables, MetadataCommand.ChangeFiles command) throws ClusterException {
+    var recent = tables.files.recentChanges;
+    var earlier = recent.get(command.id());
+    if (earlier != null) {
+      return earlier;
+    }
+    long result = new FileChangeHandler(tables, command.at()).apply(command.change());
+    if (command.id() != 0) {
+      recent.put(command.id(), result);
+    }
+    if (recent.size() > MAX_RECENT_CHANGES) {
+      recent.pollFirstEntry();
+    }
+    return result;
+  }
+
+  private long apply(FileChange change) throws ClusterException {
+    switch (change) {
+      case FileChange.Delete c -> {
+        return delete(c);
+      }
+      case FileChange.Restore c -> {
+        return restore(c.path());
+      }
+      case FileChange.AppendSpan c -> append(c);
+      case FileChange.DiscardPendingUpload c -> discard(c.pendingUpload());
+      case FileChange.Put c -> put(c);
+      case FileChange.Copy c -> copy(c);
+      case FileChange.Purge c ->
+          Optional.ofNullable(files.versions.get(c.version())).ifPresent(files::remove);
+      case FileChange.ExpireVersions c -> expire(c.after());
+      case FileChange.BeginUpload c -> beginUpload(c);
+      case FileChange.PutPart c -> putPart(c);
+      case FileChange.CompleteUpload c -> completeUpload(c);
+      case FileChange.AbortUpload c -> abortUpload(c);
+      case FileChange.SetRule c -> setRule(c.rule());
+      case FileChange.RemoveRule c -> removeRule(c.prefix());
+      case FileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
+      case FileChange.EndVersioning c -> endVersioning(directory(c.bucket()));
+      case FileChange.SetProperty c -> setProperty(c);
+      case FileChange.CreateSegment c -> segments.create(c.redundancy());
+      case FileChange.SealSegment c -> segments.seal(c.segment());
+      case FileChange.MoveSpan c -> segments.move(c);
+      case FileChange.DropSegment c -> segments.drop(c.segment());
+    }
+    return id;
+  }
+
+  // Pending uploads
+
+  private void append(FileChange.AppendSpan change) throws ClusterException {
+    requireMemory();
+    var pendingUpload = pendingSpans(change.pendingUpload(), change.index());
+    var span = segments.validateSpan(change.written());
+    files.retain(List.of(span));
+    span.segment.writtenAt = at;
+    pendingUpload.add(span);
+    files.pendingUploads.put(change.pendingUpload(), pendingUpload);
+  }
+
+  private void discard(long pendingUpload) {
+    var spans = files.pendingUploads.remove(pendingUpload);
+    if (spans != null) {
+      files.release(spans);
+    }
+  }
+
+  private List<FileSpanRow> pendingSpans(long pendingUpload, int spans) throws ClusterException {
+    var found = files.pendingUploads.getOrDefault(pendingUpload, new ArrayList<>());
+    if (found.size() != spans) {
+      throw new ClusterException(
+          Code.FAILED,
+          "the upload expired because the client lost contact with the masters; upload the"
+              + " file again");
+    }
+    return found;
+  }
+
+  private List<FileSpanRow> spans(FileChange.UploadContent content) throws ClusterException {
+    var spans = new ArrayList<>(pendingSpans(content.pendingUpload(), content.pendingSpans()));
+    var last = content.last();
+    if (last != null) {
+      spans.add(segments.validateSpan(last));
+    }
+    return spans;
+  }
+
+  /// Must be called after the spans are referenced by their new owner.
+  private void releaseContent(FileChange.UploadContent content, List<FileSpanRow> spans) {
+    discard(content.pendingUpload());
+    if (!spans.isEmpty()) {
+      spans.getLast().segment.writtenAt = at;
+    }
+  }
+
+  // Files
+
+  private void put(FileChange.Put change) throws ClusterException {
+    var packed = FileVersionRow.pack(change.content().etag(), FilePaths.validate(change.metadata()));
+    var spans = spans(change.content());
+    publish(change.path(), change.precondition(), packed, spans);
+    releaseContent(change.content(), spans);
+  }
+
+  private void copy(FileChange.Copy change) throws ClusterException {
+    var source = files.versions.get(change.source());
+    if (source == null || source.deleteMarker) {
+      throw FileVersion.notFound(change.source());
+    }
+    var metadata = change.metadata();
+    var packed =
+        metadata == null
+            ? source.packed
+            : FileVersionRow.pack(source.etag(), FilePaths.validate(metadata));
+    publish(change.path(), change.precondition(), packed, source.spans);
+  }
+
+  private void publish(String path, FilePrecondition precondition, byte[] packed, List<FileSpanRow> spans)
+      throws ClusterException {
+    requireMemory();
+    checkPrecondition(precondition, FilePaths.validate(path));
+    var row = new FileVersionRow(id, path, at.toEpochMilli(), packed, spans, false);
+    replace(row, files.rule(path).keepVersions());
+  }
+
+  private long delete(FileChange.Delete change) throws ClusterException {
+    var path = FilePaths.validate(change.path());
+    checkPrecondition(change.precondition(), path);
+    var rule = files.rule(path);
+    var row = files.current.get(path);
+    var keep = rule.keepDeleted();
+    if (row == null && rule.keepVersions().isZero()) {
+      return 0;
+    }
+    if (row == null) {
+      requireMemory();
+    } else if (keep.isZero() && !files.history.containsKey(path)) {
+      files.remove(row);
+      return 0;
+    }
+    replace(FileVersionRow.deleteMarker(id, path, at.toEpochMilli()), keep);
+    return id;
+  }
+
+  private void replace(FileVersionRow row, Duration keepReplaced) {
+    var replaced = files.latest(row.path);
+    files.push(row);
+    if (replaced != null) {
+      replaced.replacedMillis = row.modifiedMillis;
+      replaced.deleted = row.deleteMarker;
+      if (keepReplaced.isZero() && !replaced.deleteMarker) {
+        files.remove(replaced);
+      }
+    }
+  }
+
+  private long restore(String path) throws ClusterException {
+    var row = files.trashed(path);
+    if (row == null) {
+      throw files.current.containsKey(path)
+          ? new ClusterException(Code.ALREADY_EXISTS, "file %s is not deleted".formatted(path))
+          : new ClusterException(
+              Code.NOT_FOUND, "file %s is not in the trash; it may have expired".formatted(path));
+    }
+    while (!files.current.containsKey(path)) {
+      files.remove(requireNonNull(files.latest(path)));
+    }
+    return row.id;
+  }
+
+  private void expire(String after) {
+    for (var path : FileVersionRetention.page(files, after)) {
+      FileVersionRetention.expired(files, path, at).forEach(files::remove);
+    }
+  }
+
+  private void checkPrecondition(FilePrecondition precondition, String path) throws ClusterException {
+    var row = files.current.get(path);
+    switch (precondition) {
+      case FilePrecondition.None _ -> {}
+      case FilePrecondition.Absent _ -> {
+        if (row != null) {
+          throw new ClusterException(Code.STALE, "file %s already exists".formatted(path));
+        }
+      }
+      case FilePrecondition.HasEtag(var etag) -> {
+        if (row == null) {
+          throw new ClusterException(Code.NOT_FOUND, "file " + path + " does not exist");
+        }
+        if (!row.etag().equals(etag)) {
+          throw new ClusterException(
+              Code.STALE, "file %s was modified concurrently; check it and try again".formatted(path));
+        }
+      }
+    }
+  }
+
+  // Multipart uploads
+
+  private void beginUpload(FileChange.BeginUpload change) throws ClusterException {
+    requireMemory();
+    var path = FilePaths.validate(change.path());
+    files.add(new UploadRow(new MultipartUpload(id, path, at, FilePaths.validate(change.metadata()))));
+  }
+
+  private void putPart(FileChange.PutPart change) throws ClusterException {
+    requireMemory();
+    var row = upload(change.upload());
+    if (change.number() < 1 || change.number() > MultipartUpload.MAX_PARTS) {
+      throw invalid(
+          "invalid part number %d: expected 1 to %d"
+              .formatted(change.number(), MultipartUpload.MAX_PARTS));
+    }
+    if (change.checksum().length() > MAX_CHECKSUM_LENGTH) {
+      throw invalid("a part checksum must not exceed " + MAX_CHECKSUM_LENGTH + " characters");
+    }
+    var spans = spans(change.content());
+    var part =
+        new MultipartUpload.Part(
+            change.number(),
+            id,
+            FileSpanRow.totalBytes(spans),
+            change.content().etag(),
+            change.checksum(),
+            at);
+    files.add(row, new UploadRow.PartRow(part, List.copyOf(spans)));
+    releaseContent(change.content(), spans);
+  }
+
+  private void completeUpload(FileChange.CompleteUpload change) throws ClusterException {
+    var row = upload(change.upload());
+    var spans = new ArrayList<FileSpanRow>();
+    int previous = 0;
+    long partIdTotal = 0;
+    for (int number : change.numbers()) {
+      var part = row.parts.get(number);
+      if (part == null || number <= previous) {
+        throw invalid(
+            "part %d is missing or out of order; list uploaded parts in ascending order"
+                .formatted(number));
+      }
+      partIdTotal += part.part().id();
+      spans.addAll(part.spans());
+      previous = number;
+    }
+    if (partIdTotal != change.partIdTotal()) {
+      throw new ClusterException(Code.STALE, "a part has been replaced; list the parts again");
+    }
+    var metadata = new TreeMap<>(row.upload.metadata());
+    metadata.putAll(change.extraMetadata());
+    var packed = FileVersionRow.pack(change.etag(), FilePaths.validate(metadata));
+    publish(row.upload.path(), change.precondition(), packed, spans);
+    files.remove(row);
+  }
+
+  private void abortUpload(FileChange.AbortUpload change) throws ClusterException {
+    var row = upload(change.upload());
+    if (!change.ifIdle() || row.isIdle(at)) {
+      files.remove(row);
+    }
+  }
+
+  private UploadRow upload(long upload) throws ClusterException {
+    var row = files.uploads.get(upload);
+    if (row == null) {
+      throw MultipartUpload.notFound(upload);
+    }
+    return row;
+  }
+
+  // Rules and properties
+
+  private void setRule(DirectoryRule rule) throws ClusterException {
+    if (!rule.prefix().isEmpty()) {
+      FilePaths.validate(rule.prefix());
+    }
+    SegmentChangeHandler.validate(rule.redundancy());
+    for (var keep : List.of(rule.keepVersions(), rule.keepTrash())) {
+      if (keep.isNegative() || keep.compareTo(DirectoryRule.FOREVER) > 0) {
+        throw invalid(
+            "invalid retention period %s: expected 0 to %d days"
+                .formatted(keep, DirectoryRule.FOREVER.toDays()));
+      }
+    }
+    if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
+      throw new ClusterException(
+          Code.REFUSED, "the limit of %d directory rules has been reached; remove some first".formatted(MAX_RULES));
+    }
+    files.rules.put(rule.prefix(), rule);
+  }
+
+  private void removeRule(String prefix) {
+    files.rules.remove(prefix);
+    files.rules.putIfAbsent("", DirectoryRule.DEFAULT);
+  }
+
+  private void enableVersioning(String directory) throws ClusterException {
+    var rule = files.rule(directory);
+    if (rule.keepVersions().isZero()) {
+      setRule(versioned(directory, rule));
+    }
+  }
+
+  private void endVersioning(String directory) {
+    if (versioned(directory, files.rule("")).equals(files.rules.get(directory))
+        && !files.hasVersions(directory)) {
+      removeRule(directory);
+    }
+  }
+
+  private static DirectoryRule versioned(String directory, DirectoryRule template) {
+    return new DirectoryRule(directory, DirectoryRule.FOREVER, template.keepTrash(), template.redundancy());
+  }
+
+  private static String directory(String bucket) throws ClusterException {
+    if (FilePaths.validate(bucket).contains("/")) {
+      throw invalid("invalid bucket name '%s': expected a top-level directory name without a slash".formatted(bucket));
+    }
+    return bucket + "/";
+  }
+
+  private void setProperty(FileChange.SetProperty change) throws ClusterException {
+    var key = FilePaths.validate(change.key());
+    var value = change.value();
+    if (value != null) {
+      var expected = change.expected();
+      if (expected == null || value.length() > expected.length()) {
+        requireMemory();
+      }
+      if (FilePaths.utf8Length(value) > MAX_PROPERTY_BYTES) {
+        throw invalid("property %s must not exceed %d bytes".formatted(key, MAX_PROPERTY_BYTES));
+      }
+    }
+    if (!Objects.equals(files.properties.get(key), change.expected())) {
+      throw new ClusterException(
+          Code.STALE, "property %s was modified concurrently; check it and try again".formatted(key));
+    }
+    files.setProperty(key, value);
+  }
+
+  private void requireMemory() throws ClusterException {
+    if (files.memoryBytes >= FileMetadataTables.MAX_MEMORY_BYTES) {
+      throw new ClusterException(
+          Code.NO_SPACE,
+          "the masters have reached their memory limit with %d file versions"
+              .formatted(files.versions.size()),
+          RemedyAction.DELETE_FILES.of().withInstruction("permanently delete some with '{command}'"));
+    }
+  }
+
+  private static ClusterException invalid(String message) {
+    return new ClusterException(Code.INVALID, message);
+  }
+}

@@ -1,0 +1,64 @@
+package io.lumeo.cluster.metadata.restore;
+
+import io.lumeo.cluster.metadata.files.FileSegmentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The state of a running backup, of a restore in progress, and of the last completed restore.
+public final class BackupRestoreState {
+  /// The id of the running data backup, or null. While it runs, no extent up to [#maxHeldPid] is
+  /// deleted.
+  public @Nullable String activeBackup;
+
+  public long maxHeldPid;
+
+  /// The parts received so far of the snapshot being restored.
+  public final List<String> loadedParts = new ArrayList<>();
+
+  /// The restored state, once its last part has arrived. Not persisted, because it takes over
+  /// immediately.
+  public @Nullable MetadataTables replacement;
+
+  /// Null unless this state comes from a backup.
+  public @Nullable Instant restoredAt;
+
+  /// The datanodes that took part in the restore or joined empty afterwards.
+  public final TreeSet<String> admitted = new TreeSet<>();
+
+  public final List<RestoreReport.ChangedVolume> changedVolumes = new ArrayList<>();
+  public final List<String> missingFiles = new ArrayList<>();
+  public final TreeMap<Long, OrphanExtent> orphans = new TreeMap<>();
+
+  /// Whether a datanode must keep an extent that is not in the extent table.
+  public boolean shouldKeep(long pid, String node) {
+    var extent = orphans.get(pid);
+    return pid <= maxHeldPid || (extent != null && extent.nodes().contains(node));
+  }
+
+  /// Whether the restore reported that a segment may contain files unknown to the masters. Until
+  /// the operator discards them, the segment is not written, compacted, erasure-coded or deleted.
+  public boolean isHeld(FileSegmentRow segment) {
+    return !changedVolumes.isEmpty()
+        && changedVolumes.contains(new RestoreReport.ChangedVolume(segment.volume(), 1, 0));
+  }
+
+  void discard(String id) {
+    orphans.values().removeIf(extent -> extent.group().equals(id));
+    changedVolumes.removeIf(it -> FileSegment.isHidden(id) && it.name().equals(id));
+  }
+
+  /// Returns the orphan extents by [OrphanExtent#group].
+  public SortedMap<String, List<OrphanExtent>> orphanGroups() {
+    return orphans.values().stream()
+        .collect(Collectors.groupingBy(OrphanExtent::group, TreeMap::new, Collectors.toList()));
+  }
+}

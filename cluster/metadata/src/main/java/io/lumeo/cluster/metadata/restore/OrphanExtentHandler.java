@@ -1,0 +1,165 @@
+package io.lumeo.cluster.metadata.restore;
+
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.problem.RemedyAction;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Lists the orphan extents left by a restore, and adopts them into volumes.
+public final class OrphanExtentHandler {
+  private static final ClusterVolumeChange.Options THIN =
+      new ClusterVolumeChange.Options(3, 1, false, null, false);
+
+  private final MetadataTables tables;
+
+  public OrphanExtentHandler(MetadataTables tables) {
+    this.tables = tables;
+  }
+
+  public List<RestoreReport.OrphanGroup> list() {
+    var groups = tables.backups.orphanGroups();
+    var byKey = new HashMap<Long, ClusterVolumeRow>();
+    if (!groups.isEmpty()) {
+      tables.volumes.values().forEach(row -> byKey.put(ReplicaLabel.key(row.uuid()), row));
+    }
+    var list = new ArrayList<RestoreReport.OrphanGroup>();
+    groups.forEach((id, group) -> {
+      var label = group.getFirst().label();
+      var row = byKey.get(label.volume());
+      list.add(
+          new RestoreReport.OrphanGroup(
+              id,
+              kind(row, label),
+              row == null ? null : row.volume.name(),
+              group.size(),
+              OrphanExtent.sizeBytes(group),
+              group.stream().mapToLong(OrphanExtent::mappedBlocks).sum()
+                  * tables.geometry.blockBytes()));
+    });
+    return list;
+  }
+
+  void adopt(MetadataCommand.AdoptOrphans command) throws ClusterException {
+    if (tables.volumes.containsKey(command.uuid())) {
+      return;
+    }
+    var group = tables.backups.orphanGroups().get(command.orphanId());
+    if (group == null) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "orphan extent group %s does not exist".formatted(command.orphanId()),
+          RemedyAction.SHOW_RESTORE.of().withInstruction("list the groups with '{command}'"));
+    }
+    if (group.getFirst().label().branch() == ReplicaLabel.FRAGMENT) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "%s contains only fragments of unknown files and cannot become a volume; discard it"
+              .formatted(command.orphanId()));
+    }
+    VolumeChangeHandler.commit(tables, creationChange(command, OrphanExtent.sizeBytes(group)), command.at());
+    tables.volumeChangeCount++;
+    var row = tables.volume(command.uuid());
+    for (var orphan : OrphanExtent.latestPerSlot(group)) {
+      var replaced = put(row, orphan);
+      if (replaced.refCount == 0) {
+        tables.removeExtent(replaced);
+      }
+    }
+  }
+
+  /// Puts an orphan into its slot and marks it for recovery, because it may have been left open.
+  ///
+  /// @return the replaced extent
+  public ExtentRow put(ClusterVolumeRow row, OrphanExtent orphan) {
+    int slot = orphan.label().slot();
+    var provisioning = row.volume.requiredProvisioning();
+    var replaced = row.slots[slot];
+    var extent = new ExtentRow(orphan.pid(), 0, row.lineage, provisioning);
+    tables.extents.add(extent);
+    tables.accounting.account(extent, 1);
+    tables.updateVersioned(
+        extent,
+        () -> {
+          extent.adjustRefCount(provisioning, 1);
+          extent.provisionIndex = tables.nextCommandIndex();
+          extent.assignTo(
+              orphan.nodes().stream().map(tables.nodes::get).filter(Objects::nonNull).toList());
+          extent.setFlagsOnAll(PackedReplica.CURRENT, true);
+          extent.generation = orphan.generation();
+          extent.phase = ExtentMetadata.Phase.RECOVERING;
+          extent.writer = row;
+        });
+    row.slots[slot] = extent;
+    row.cow.clear(slot);
+    tables.update(replaced, () -> replaced.adjustRefCount(provisioning, -1));
+    tables.backups.orphans.remove(orphan.pid());
+    return replaced;
+  }
+
+  /// Removes a datanode from all orphan extents.
+  public void removeDatanode(DatanodeRow node) {
+    tables.backups.orphans.replaceAll((pid, orphan) ->
+        new OrphanExtent(
+            pid,
+            orphan.generation(),
+            orphan.label(),
+            orphan.mappedBlocks(),
+            orphan.nodes().stream().filter(id -> !id.equals(node.id())).toList()));
+  }
+
+  /// Checks that removing a datanode would not lose an orphan extent.
+  ///
+  /// @throws ClusterException `REFUSED` if it holds the only replica of one
+  public void requireRemovable(DatanodeRow node) throws ClusterException {
+    for (var orphan : tables.backups.orphans.values()) {
+      if (orphan.nodes().equals(List.of(node.id()))) {
+        throw new ClusterException(
+            Code.REFUSED,
+            ("%s holds the only replica of an extent in orphan group %s; adopt or discard"
+                + " the group first")
+                .formatted(node.id(), orphan.group()));
+      }
+    }
+  }
+
+  private ClusterVolumeChange creationChange(MetadataCommand.AdoptOrphans command, long sizeBytes) throws ClusterException {
+    var baseSnapshot = command.baseSnapshot();
+    if (baseSnapshot == null) {
+      return new ClusterVolumeChange.Create(
+          command.uuid(), command.name(), sizeBytes, THIN, new TreeSet<>());
+    }
+    long baseBytes = tables.volume(baseSnapshot).volume.sizeBytes();
+    return new ClusterVolumeChange.Batch(
+        List.of(
+            new ClusterVolumeChange.Clone(baseSnapshot, command.uuid(), command.name(), false, new TreeSet<>()),
+            new ClusterVolumeChange.Grow(command.uuid(), Math.max(sizeBytes, baseBytes))));
+  }
+
+  private static RestoreReport.OrphanCause kind(@Nullable ClusterVolumeRow row, ReplicaLabel label) {
+    if (label.branch() == ReplicaLabel.FRAGMENT) {
+      return RestoreReport.OrphanCause.FRAGMENTS;
+    }
+    if (row == null) {
+      return RestoreReport.OrphanCause.NEW_VOLUME;
+    }
+    return label.branch() > row.branch
+        ? RestoreReport.OrphanCause.ROLLED_BACK
+        : RestoreReport.OrphanCause.EARLIER_CONTENT;
+  }
+}

@@ -1,0 +1,49 @@
+package io.lumeo.cluster.metadata.tables;
+
+import io.lumeo.cluster.metadata.VolumeMetadata;
+import java.util.BitSet;
+import java.util.TreeMap;
+
+/// The mutable state of a [VolumeMetadata]: its extent table, and its sizes as of the last scan.
+public final class ClusterVolumeRow {
+  public static final long NOT_COMPUTED = -1;
+
+  public final VolumeLineage lineage;
+
+  /// The uncommitted copy-on-write children by slot. This volume holds a reference to each.
+  public final TreeMap<Integer, ExtentRow> pendingChildren = new TreeMap<>();
+
+  /// The extents that this volume is writing; maintained by
+  /// [io.lumeo.cluster.metadata.space.ExtentAccounting].
+  public final ExtentIdSet active = new ExtentIdSet();
+
+  public VolumeMetadata volume;
+  public ExtentRow[] slots = ExtentRow.NONE;
+
+  /// The copy-on-write slots, where a write creates a child.
+  public BitSet cow = new BitSet();
+
+  public long sharedBytes = NOT_COMPUTED;
+  public long uniqueBytes = NOT_COMPUTED;
+  public long mappedBytes;
+
+  /// See [io.lumeo.cluster.metadata.ClusterState#resumableEpoch].
+  public long resumableEpoch;
+
+  /// The command index of the last rollback, or 0.
+  public long branch;
+
+  public ClusterVolumeRow(VolumeMetadata volume, VolumeLineage lineage) {
+    this.volume = volume;
+    this.lineage = lineage;
+  }
+
+  public String uuid() {
+    return volume.uuid();
+  }
+
+  @Override
+  public String toString() {
+    return (volume.snapshot() ? "snapshot " : "volume ") + volume.name();
+  }
+}

@@ -1,0 +1,31 @@
+package io.lumeo.cluster.metadata.tables;
+
+import io.lumeo.cluster.metadata.stripes.StripeRow;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A volume together with all snapshots and clones derived from it. Extents are shared only within
+/// a lineage, so sizes are recomputed per lineage.
+public final class VolumeLineage {
+  /// The first pid of the original volume.
+  public final long id;
+
+  public final int replicas;
+  public final @Nullable String preferLocal;
+  public final TreeMap<String, ClusterVolumeRow> members = new TreeMap<>();
+
+  /// Not null if its extents are fragments.
+  public @Nullable StripeRow stripe;
+
+  public VolumeLineage(long id, int replicas, @Nullable String preferLocal) {
+    this.id = id;
+    this.replicas = replicas;
+    this.preferLocal = preferLocal;
+  }
+
+  public static VolumeLineage ofStripe(long id, int data, int blocks) {
+    var lineage = new VolumeLineage(id, 1, null);
+    lineage.stripe = new StripeRow(lineage, data, blocks);
+    return lineage;
+  }
+}

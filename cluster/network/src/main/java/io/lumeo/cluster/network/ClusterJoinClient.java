@@ -1,0 +1,101 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.common.RetryWindow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import javax.net.ssl.SSLSocketFactory;
+
+/// Exchanges a [JoinToken] for the credentials of a new node.
+public final class ClusterJoinClient {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+
+  private ClusterJoinClient() {}
+
+  /// Asks the masters in turn for half a minute, and stores the credentials in `dir`. If it is
+  /// interrupted or fails, it can be repeated with the same token.
+  ///
+  /// @param masters their addresses, at least one
+  /// @throws ClusterException if the token is refused or no leader is reached
+  public static NodeCredentials join(JoinToken token, PeerIdentity node, List<String> masters, Path dir)
+      throws IOException {
+    return join(token, node, masters, dir, TIMEOUT);
+  }
+
+  static NodeCredentials join(
+      JoinToken token, PeerIdentity node, List<String> masters, Path dir, Duration timeout)
+      throws IOException {
+    CertificateSubject.validate(node);
+    var tls =
+        FramedTlsConnection.tls(
+            new ClusterTrustManager(token.fingerprint(), new PeerIdentity.Role[] {PeerIdentity.Role.MASTER}, _ -> false));
+    var retries = new RetryWindow(timeout, RETRY_DELAY);
+    var keys = keys(new CredentialsDirectory(dir));
+    var request = new JoinRequest.Join(token.secret(), node, PemCodec.of(keys.getPublic()));
+    var untried = new ArrayDeque<>(masters);
+    while (true) {
+      var address = untried.remove();
+      untried.add(address);
+      try {
+        var credentials = requestCredentials(address, tls, request, keys.getPrivate(), dir);
+        Files.delete(dir.resolve(CredentialsDirectory.JOINING));
+        return credentials;
+      } catch (ClusterException failure) {
+        boolean retriable =
+            failure.code() == ClusterException.Code.UNREACHABLE
+                || failure.code() == ClusterException.Code.NOT_LEADER
+                || failure.code() == ClusterException.Code.BUSY;
+        if (!retriable || !retries.awaitNextAttempt()) {
+          throw failure;
+        }
+        if (failure.leader() != null && !untried.contains(failure.leader())) {
+          untried.addFirst(failure.leader());
+        }
+      }
+    }
+  }
+
+  /// Saves the key before sending it, because a redeemed token is valid again only for the same
+  /// key.
+  private static KeyPair keys(CredentialsDirectory directory) throws IOException {
+    if (directory.has(CredentialsDirectory.JOINING)) {
+      return directory.read(
+          CredentialsDirectory.JOINING,
+          text -> new KeyPair(PemCodec.publicKey(text), PemCodec.privateKey(text)));
+    }
+    var keys = PemCodec.newKeyPair();
+    directory.write(
+        CredentialsDirectory.JOINING, PemCodec.of(keys.getPrivate()) + PemCodec.of(keys.getPublic()));
+    return keys;
+  }
+
+  private static NodeCredentials requestCredentials(
+      String address, SSLSocketFactory tls, JoinRequest request, PrivateKey key, Path dir)
+      throws IOException {
+    FramedTlsConnection connection;
+    RpcFrame reply;
+    try (var socket = new BufferedSocket()) {
+      connection = FramedTlsConnection.connect(socket, address, tls);
+      socket.setSoTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
+      connection.write(RpcMessageCodec.request(1, request, connection.schema()));
+      connection.flush();
+      reply = connection.read();
+    } catch (IOException e) {
+      throw new ClusterException(
+          ClusterException.Code.UNREACHABLE,
+          "cannot join through %s: %s; check that it is a master of the cluster that the token is from"
+              .formatted(address, RpcClientConnection.reason(e)));
+    }
+    return NodeCredentials.store(
+        dir, connection.caCertificate(), key, (JoinRequest.CertificateReply) RpcMessageCodec.reply(reply, request));
+  }
+}

@@ -1,0 +1,79 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
+/// module, and is on the class path of cluster processes only.
+public interface ConsensusProvider {
+  /// Records the first members of a new cluster in a directory that has no log yet. Without them, a
+  /// master starts empty and waits until the leader adds it.
+  ///
+  /// @throws IOException if the directory cannot be written
+  void bootstrap(Path directory, List<ReplicatedLog.RaftMember> members) throws IOException;
+
+  /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
+  ///
+  /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
+  /// @throws IOException if the port is taken
+  Log open(
+      EventLoop loop, NodeCredentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      throws IOException;
+
+  /// Applies to `state` everything that a stopped master knew to be committed. Needs no other
+  /// master, and changes no file.
+  ///
+  /// @param cluster the uuid
+  /// @return the members that the master last knew
+  /// @throws io.lumeo.block.StorageException.NotFound if the directory has no log
+  /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
+  List<ReplicatedLog.RaftMember> readOffline(
+      Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException;
+
+  /// Moves a damaged directory away, so that the next [#open] begins empty. Safe only once the
+  /// others have removed this master from their group.
+  ///
+  /// @return where the files are now
+  /// @throws IOException if the directory cannot be moved
+  Path quarantine(Path directory) throws IOException;
+
+  /// The consensus settings of one master.
+  ///
+  /// @param listen the address for connections from other masters
+  /// @param electionTimeout a follower starts an election after one to two times this period
+  ///     without a leader
+  /// @param firstElectionTimeout the election timeout from startup until the master sees a leader
+  ///     or loses a vote; a shutdown waits at most twice this for a successor
+  /// @param maxLogBytes exceeded by at most one segment, provided that each snapshot completes
+  ///     before another quarter is written
+  /// @param onFailure called when the log becomes unusable; the loop keeps running so that the log
+  ///     can be closed
+  record Settings(
+      Path directory,
+      InetSocketAddress listen,
+      Duration electionTimeout,
+      Duration firstElectionTimeout,
+      long maxLogBytes,
+      Consumer<Throwable> onFailure) {}
+
+  /// An open log. Closing it hands leadership over; the event loop must still be running, and the
+  /// caller must not be on it.
+  interface Log extends ReplicatedLog, Closeable {
+    /// Takes a snapshot now, after which the whole segments before it are dropped. Called on the
+    /// loop.
+    ///
+    /// @return the index of the last entry that the snapshot covers
+    CompletableFuture<Long> compact();
+
+    /// The directory of its snapshots.
+    Path snapshots();
+  }
+}

@@ -1,0 +1,30 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.PeerIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+
+/// A connection to a node's port that does not speak the cluster's protocol, and is taken for HTTP.
+///
+/// @param peer anonymous, unless the client has shown a certificate of the cluster
+/// @param socket what lies beneath TLS: for addresses and timeouts, and to end the connection
+public record NodeHttpConnection(PeerIdentity peer, Socket socket, InputStream input, OutputStream output) {
+  /// Serves such connections.
+  @FunctionalInterface
+  public interface Server {
+    /// Called on the connection's own thread. The connection is closed when this returns.
+    ///
+    /// @throws IOException if the connection fails
+    void serve(NodeHttpConnection connection) throws IOException;
+  }
+
+  /// Wraps a socket without TLS.
+  ///
+  /// @throws IOException if the socket is closed
+  public static NodeHttpConnection plain(Socket socket) throws IOException {
+    var anonymous = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+    return new NodeHttpConnection(anonymous, socket, socket.getInputStream(), socket.getOutputStream());
+  }
+}

@@ -1,0 +1,56 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.common.json.Json;
+import io.lumeo.http.HttpClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+
+/// A client for a node's REST API, for operations that the cluster protocol lacks.
+///
+/// @param role the role that the node's certificate must have
+/// @param address `host:port`
+/// @param timeout the timeout for a whole request
+public record NodeRestClient(NodeCredentials credentials, PeerIdentity.Role role, String address, Duration timeout) {
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+  /// Sends an empty POST and returns the JSON response. Blocks.
+  ///
+  /// @throws ClusterException the node's error; after `UNREACHABLE` the outcome is unknown
+  public Map<?, ?> post(String path) throws IOException {
+    var response = exchange(path);
+    if (!(Json.read(response.body().readAllBytes()) instanceof Map<?, ?> body)) {
+      throw new ClusterException(
+          Code.UNREACHABLE, "incomplete response from %s; try again".formatted(address));
+    }
+    var detail = String.valueOf(body.get("detail"));
+    return switch (response.status()) {
+      case 200 -> body;
+      case 400 -> throw new ClusterException(Code.INVALID, detail);
+      case 403 -> throw new ClusterException(Code.DENIED, detail);
+      case 404 -> throw new ClusterException(Code.NOT_FOUND, detail);
+      case 409 -> throw new ClusterException(Code.BUSY, detail);
+      default -> throw new ClusterException(Code.FAILED, detail);
+    };
+  }
+
+  /// Every node's certificate is for the name `lumeo`.
+  private HttpClient.Response exchange(String path) throws ClusterException {
+    var tls = FramedTlsConnection.context(credentials.trustManager(role), credentials.keyManager());
+    try {
+      var node = NodeAddressResolver.resolve(address);
+      return new HttpClient(
+              timeout, MAX_RESPONSE_BYTES, tls, _ -> new InetAddress[] {node.getAddress()})
+          .send(
+              "POST", URI.create("https://lumeo:" + node.getPort() + path), Map.of(), new byte[0]);
+    } catch (IOException e) {
+      throw new ClusterException(
+          Code.UNREACHABLE, "%s does not respond (%s)".formatted(address, e.getMessage()));
+    }
+  }
+}

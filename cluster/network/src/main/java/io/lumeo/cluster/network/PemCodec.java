@@ -1,0 +1,93 @@
+package io.lumeo.cluster.network;
+
+import java.io.ByteArrayInputStream;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.Base64;
+import java.util.Locale;
+
+/// Keys and certificates as text (RFC 7468). All keys are on the curve P-256.
+final class PemCodec {
+  static final String ALGORITHM = "EC";
+
+  private static final String CERTIFICATE = "CERTIFICATE";
+  private static final String PRIVATE_KEY = "PRIVATE KEY";
+  private static final String PUBLIC_KEY = "PUBLIC KEY";
+
+  private PemCodec() {}
+
+  static KeyPair newKeyPair() {
+    try {
+      var generator = KeyPairGenerator.getInstance(ALGORITHM);
+      generator.initialize(new ECGenParameterSpec("secp256r1"));
+      return generator.generateKeyPair();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no P-256", e);
+    }
+  }
+
+  static String of(Certificate certificate) {
+    return encode(CERTIFICATE, bytes(certificate));
+  }
+
+  static byte[] bytes(Certificate certificate) {
+    try {
+      return certificate.getEncoded();
+    } catch (CertificateEncodingException e) {
+      throw new IllegalStateException("a certificate that was parsed has no encoding", e);
+    }
+  }
+
+  static String of(PrivateKey key) {
+    return encode(PRIVATE_KEY, key.getEncoded());
+  }
+
+  static String of(PublicKey key) {
+    return encode(PUBLIC_KEY, key.getEncoded());
+  }
+
+  static X509Certificate certificate(String text) throws GeneralSecurityException {
+    var bytes = new ByteArrayInputStream(decode(CERTIFICATE, text));
+    return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(bytes);
+  }
+
+  static PrivateKey privateKey(String text) throws GeneralSecurityException {
+    return KeyFactory.getInstance(ALGORITHM)
+        .generatePrivate(new PKCS8EncodedKeySpec(decode(PRIVATE_KEY, text)));
+  }
+
+  static PublicKey publicKey(String text) throws GeneralSecurityException {
+    return KeyFactory.getInstance(ALGORITHM)
+        .generatePublic(new X509EncodedKeySpec(decode(PUBLIC_KEY, text)));
+  }
+
+  private static String encode(String label, byte[] bytes) {
+    var lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes);
+    return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
+  }
+
+  private static byte[] decode(String label, String text) throws GeneralSecurityException {
+    var begin = "-----BEGIN " + label + "-----";
+    int start = text.indexOf(begin);
+    int end = start < 0 ? -1 : text.indexOf("-----END " + label, start + begin.length());
+    if (end < 0) {
+      throw new GeneralSecurityException("it has no " + label.toLowerCase(Locale.ROOT));
+    }
+    try {
+      return Base64.getMimeDecoder().decode(text.substring(start + begin.length(), end));
+    } catch (IllegalArgumentException e) {
+      throw new GeneralSecurityException("it is not in Base64", e);
+    }
+  }
+}

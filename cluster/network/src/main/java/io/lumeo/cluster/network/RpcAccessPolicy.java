@@ -1,0 +1,91 @@
+package io.lumeo.cluster.network;
+
+import static io.lumeo.cluster.protocol.PeerIdentity.Role.ADMIN;
+import static io.lumeo.cluster.protocol.PeerIdentity.Role.ANONYMOUS;
+import static io.lumeo.cluster.protocol.PeerIdentity.Role.DATANODE;
+import static io.lumeo.cluster.protocol.PeerIdentity.Role.GATEWAY;
+import static io.lumeo.cluster.protocol.PeerIdentity.Role.MASTER;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodePropertyKeys;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
+
+/// Defines which roles may send and serve each request. An administrator may act as a gateway to
+/// read and replicate snapshots.
+final class RpcAccessPolicy {
+  private RpcAccessPolicy() {}
+
+  static boolean maySend(PeerIdentity from, ClusterRequest<?> request) {
+    var role = from.role();
+    boolean gateway = role == GATEWAY || role == ADMIN;
+    return switch (request) {
+      case DatanodeRequest.Mutation _, DatanodeRequest.Flush _ -> gateway;
+      case DatanodeRequest.PrepareReplicas _,
+          DatanodeRequest.Resync _,
+          DatanodeRequest.ResyncFragment _,
+          DatanodeRequest.VerifyStripe _,
+          DatanodeRequest.DeleteReplicas _,
+          DatanodeRequest.SetProvisioning _,
+          DatanodeRequest.CheckHistory _,
+          GatewayRequest<?> _ ->
+          role == MASTER;
+      case DatanodeRequest<?> _, JoinRequest.RenewCertificate _, AdminRequest.ListEnrolledPeers _ ->
+          role != ANONYMOUS;
+      case MasterRequest.Heartbeat beat -> from.equals(new PeerIdentity(DATANODE, beat.status().node()));
+      case MasterRequest.RenewLeases renew -> isGateway(from, renew.status());
+      case MasterRequest.AcquireLease acquire -> isGateway(from, acquire.gateway());
+      case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
+      case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
+      case FileRequest<?> file ->
+          role == ADMIN
+              || role == MASTER
+              || (role == GATEWAY && isForGateways(file))
+              || (role == DATANODE && isForDatanode(from.id(), file));
+      case JoinRequest.Join _ -> true;
+    };
+  }
+
+  static boolean mayServe(PeerIdentity.Role role, ClusterRequest<?> request) {
+    return switch (request) {
+      case DatanodeRequest<?> _ -> role == DATANODE;
+      case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
+      case MasterRequest<?> _, AdminRequest<?> _, FileRequest<?> _, JoinRequest _ -> role == MASTER;
+    };
+  }
+
+  /// A gateway serves files and buckets. It may fetch an access key to verify a signature, but
+  /// cannot list keys or change keys or rules.
+  private static boolean isForGateways(FileRequest<?> request) {
+    return switch (request) {
+      case FileRequest.ApplyChange(_, FileChange.SetRule _),
+          FileRequest.ApplyChange(_, FileChange.RemoveRule _) ->
+          false;
+      case FileRequest.ApplyChange(_, FileChange.SetProperty change) ->
+          change.key().startsWith(S3PropertyKeys.BUCKET)
+              || change.key().startsWith(S3PropertyKeys.VERSIONING);
+      case FileRequest.ListProperties page -> page.prefix().startsWith(S3PropertyKeys.BUCKET);
+      default -> true;
+    };
+  }
+
+  private static boolean isForDatanode(String node, FileRequest<?> request) {
+    var own = DatanodePropertyKeys.counters(node);
+    return switch (request) {
+      case FileRequest.GetProperty(var key) -> key.equals(own);
+      case FileRequest.ApplyChange(_, FileChange.SetProperty change) -> change.key().equals(own);
+      default -> false;
+    };
+  }
+
+  private static boolean isGateway(PeerIdentity from, MasterRequest.GatewayStatus status) {
+    return from.role() == ADMIN || from.equals(new PeerIdentity(GATEWAY, status.node()));
+  }
+}

@@ -1,0 +1,218 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.common.json.JsonRecordMapper;
+import java.io.EOFException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/// The client side of an RPC connection. One thread connects and writes, and another reads, so
+/// callers never block on the peer. A failure is permanent.
+final class RpcClientConnection {
+  static final String STOPPING = "this process is stopping";
+
+  /// A connection with no reply for this long is closed at the next timeout, because TCP may take
+  /// minutes to retransmit after a partition.
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
+
+  private static final class PendingCall {
+    final long id;
+
+    /// Null for a liveness probe after the handshake.
+    final @Nullable ClusterRequest<?> request;
+
+    final CompletableFuture<Record> result = new CompletableFuture<>();
+    EventLoop.Timer timer = () -> {};
+
+    PendingCall(long id, @Nullable ClusterRequest<?> request) {
+      this.id = id;
+      this.request = request;
+    }
+  }
+
+  private final EventLoop loop;
+  private final String address;
+  private final RevocationList revoked;
+  private final BufferedSocket socket = new BufferedSocket();
+  private final AtomicLong ids = new AtomicLong();
+  private final Map<Long, PendingCall> waiting = new ConcurrentHashMap<>();
+
+  /// Ids, so that a request that has timed out holds no memory while the peer reads nothing.
+  private final BlockingQueue<Long> unsent = new LinkedBlockingQueue<>();
+
+  private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
+
+  /// When the first request since the last reply was written, in the loop's nanoseconds.
+  private final AtomicReference<@Nullable Long> awaitingReplySince = new AtomicReference<>();
+
+  RpcClientConnection(EventLoop loop, String address, RevocationList revoked) {
+    this.loop = loop;
+    this.revoked = revoked;
+    this.address = address;
+  }
+
+  void start(SSLSocketFactory tls) {
+    Thread.ofPlatform().daemon().name("to-" + address).start(() -> connectAndWrite(tls));
+  }
+
+  CompletableFuture<Record> call(ClusterRequest<?> request, Duration timeout) {
+    return send(request, timeout);
+  }
+
+  CompletableFuture<RpcHandshake> handshake(Duration timeout) {
+    return send(null, timeout).thenApply(RpcHandshake.class::cast);
+  }
+
+  private CompletableFuture<Record> send(@Nullable ClusterRequest<?> request, Duration timeout) {
+    var call = new PendingCall(ids.incrementAndGet(), request);
+    long id = call.id;
+    call.timer = loop.schedule(timeout, () -> timeOut(call, timeout));
+    waiting.put(id, call);
+    unsent.add(id);
+    var cause = failure.get();
+    if (cause != null) {
+      failWaiting(cause);
+    }
+    return call.result;
+  }
+
+  boolean hasFailed() {
+    return failure.get() != null;
+  }
+
+  void fail(String cause) {
+    if (failure.compareAndSet(null, cause)) {
+      socket.abort();
+      unsent.add(0L); // wakes the writer
+      failWaiting(cause);
+    }
+  }
+
+  private void connectAndWrite(SSLSocketFactory tls) {
+    try {
+      var connection = FramedTlsConnection.connect(socket, address, tls);
+      Thread.ofPlatform().daemon().name("from-" + address).start(() -> read(connection));
+      while (!hasFailed()) {
+        var call = waiting.get(unsent.take());
+        if (call != null) {
+          write(connection, call);
+        }
+        if (unsent.isEmpty()) {
+          connection.flush();
+        }
+      }
+    } catch (IOException | InterruptedException e) {
+      fail(describe(e));
+    } catch (RuntimeException | Error bug) {
+      loop.fatal(bug);
+    }
+  }
+
+  private void write(FramedTlsConnection connection, PendingCall call) throws IOException {
+    if (revoked.isRevoked(connection.subject())) {
+      throw new SSLPeerUnverifiedException(ClusterTrustManager.REVOKED);
+    }
+    var role = connection.peer().role();
+    var request = call.request;
+    if (request != null && !RpcAccessPolicy.mayServe(role, request)) {
+      fail(
+          call, unreachable("a %s listens there; check the address".formatted(JsonRecordMapper.enumName(role))));
+      return;
+    }
+    var conflict = connection.versionConflict();
+    if (request != null && conflict.isPresent()) {
+      var software = connection.handshake().software();
+      fail(call, unreachable("it runs %s: %s".formatted(software, conflict.get())));
+      return;
+    }
+    if (awaitingReplySince.get() == null) {
+      awaitingReplySince.set(loop.nanos());
+    }
+    connection.write(
+        request == null
+            // Every version rejects this non-request, and any reply is sufficient.
+            ? RpcMessageCodec.reply(call.id, Ack.OK, WireSchema.CURRENT)
+            : RpcMessageCodec.request(call.id, request, connection.schema()));
+  }
+
+  private void read(FramedTlsConnection connection) {
+    try {
+      while (true) {
+        var frame = connection.read();
+        awaitingReplySince.set(null);
+        var call = waiting.get(frame.id());
+        if (call != null) {
+          onReply(connection, call, frame);
+        }
+      }
+    } catch (IOException e) {
+      fail(describe(e));
+    } catch (RuntimeException | Error bug) {
+      loop.fatal(bug);
+    }
+  }
+
+  private void onReply(FramedTlsConnection connection, PendingCall call, RpcFrame frame) {
+    try {
+      var reply = call.request == null ? connection.handshake() : RpcMessageCodec.reply(frame, call.request);
+      remove(call);
+      loop.execute(() -> call.result.complete(reply));
+    } catch (ClusterException refusal) {
+      fail(call, refusal);
+    }
+  }
+
+  private void timeOut(PendingCall call, Duration timeout) {
+    fail(call, unreachable("timed out after %d ms".formatted(timeout.toMillis())));
+    var since = awaitingReplySince.get();
+    if (since != null && loop.nanos() - since > MAX_SILENCE.toNanos()) {
+      fail("no response for more than %d s".formatted(MAX_SILENCE.toSeconds()));
+    }
+  }
+
+  private void failWaiting(String cause) {
+    waiting.values().stream()
+        .sorted(Comparator.comparingLong(call -> call.id))
+        .forEach(call -> fail(call, unreachable(cause)));
+  }
+
+  private void fail(PendingCall call, ClusterException cause) {
+    remove(call);
+    loop.execute(() -> call.result.completeExceptionally(cause));
+  }
+
+  private void remove(PendingCall call) {
+    waiting.remove(call.id);
+    call.timer.cancel();
+  }
+
+  private ClusterException unreachable(String cause) {
+    return new ClusterException(
+        ClusterException.Code.UNREACHABLE, "%s cannot be reached: %s".formatted(address, cause));
+  }
+
+  private String describe(Exception e) {
+    return ConnectFailureCause.of(e, socket.isConnected()).map(likelyCause -> likelyCause.appendHint(reason(e))).orElse(reason(e));
+  }
+
+  static String reason(Exception e) {
+    return e instanceof EOFException
+        ? "it closed the connection"
+        : Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+}

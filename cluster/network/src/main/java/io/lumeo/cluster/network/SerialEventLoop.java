@@ -1,0 +1,205 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The production event loop: a serial executor with timers.
+///
+/// It has no dedicated thread. A thread that submits a task to an idle loop runs that task and any
+/// queued meanwhile. This saves two thread switches per message, which dominate the cost of a small
+/// write. Callers must therefore hold no lock that a task may need.
+///
+/// Thread-safe.
+public final class SerialEventLoop implements EventLoop, AutoCloseable {
+  /// After this many tasks a pooled thread takes over from the caller.
+  private static final int MAX_TASKS_PER_CALLER = 64;
+
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean running = new AtomicBoolean();
+  private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+  private final ExecutorService workers;
+  private final ScheduledThreadPoolExecutor timers;
+  private final LongSupplier clock;
+  private final Consumer<Throwable> onFatal;
+  private volatile boolean stopped;
+
+  /// Creates a loop.
+  ///
+  /// @param name the prefix of thread names
+  /// @param onFatal called on an unexpected exception, after which no task runs
+  public SerialEventLoop(String name, Consumer<Throwable> onFatal) {
+    this(name, System::nanoTime, onFatal);
+  }
+
+  /// Creates a loop with a custom clock for [#nanos] and timers.
+  ///
+  /// @param clock in nanoseconds; may be slower than real time, but not faster
+  public SerialEventLoop(String name, LongSupplier clock, Consumer<Throwable> onFatal) {
+    this.clock = clock;
+    this.onFatal = onFatal;
+    // Tasks submitted after close are dropped, as if the process had exited.
+    var drop = new ThreadPoolExecutor.DiscardPolicy();
+    workers =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            Thread.ofPlatform().daemon().name(name + "-worker-", 1).factory(),
+            drop);
+    timers =
+        new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name(name + "-timer").factory(), drop);
+    timers.setRemoveOnCancelPolicy(true);
+    timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  @Override
+  public long nanos() {
+    return clock.getAsLong();
+  }
+
+  @Override
+  public Instant now() {
+    return Instant.now();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return random;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    if (stopped) {
+      return;
+    }
+    tasks.add(task);
+    if (running.compareAndSet(false, true)) {
+      runTasks();
+    }
+  }
+
+  @Override
+  public Timer schedule(Duration delay, Runnable task) {
+    var timer = new ScheduledTask(nanos() + delay.toNanos(), task);
+    timer.sleep(delay.toNanos());
+    return timer;
+  }
+
+  @Override
+  public <T> CompletableFuture<T> runBlocking(Callable<T> task) {
+    var result = new CompletableFuture<T>();
+    workers.execute(() -> {
+      try {
+        var value = task.call();
+        execute(() -> result.complete(value));
+      } catch (Exception | Error failure) {
+        execute(() -> result.completeExceptionally(failure));
+      }
+    });
+    return result;
+  }
+
+  @Override
+  public void fatal(Throwable bug) {
+    stopped = true;
+    onFatal.accept(bug);
+  }
+
+  /// Runs no more tasks, and waits for the blocking ones that are under way. Must not be called on
+  /// the loop.
+  @Override
+  public void close() {
+    stopped = true;
+    timers.shutdown();
+    // Not ExecutorService.close: it may interrupt, and an interrupt closes the file that is
+    // written.
+    workers.shutdown();
+    try {
+      if (!workers.awaitTermination(1, TimeUnit.MINUTES)) {
+        System.getLogger(SerialEventLoop.class.getName())
+            .log(
+                System.Logger.Level.WARNING, "stopping although disk I/O is still pending after one minute");
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Called by the thread that has set [#running].
+  private void runTasks() {
+    int turn = MAX_TASKS_PER_CALLER;
+    do {
+      for (var task = tasks.poll(); task != null && !stopped; task = tasks.poll()) {
+        try {
+          task.run();
+        } catch (RuntimeException | Error bug) {
+          fatal(bug);
+        }
+        if (--turn == 0) {
+          workers.execute(this::runTasks);
+          return;
+        }
+      }
+      running.set(false);
+    } while (!tasks.isEmpty() && running.compareAndSet(false, true));
+  }
+
+  /// A task that waits until the loop's clock has reached its time.
+  private final class ScheduledTask implements Timer {
+    private final long dueNanos;
+    private final Runnable task;
+    private volatile @Nullable Future<?> sleeping;
+
+    /// A task may be canceled while it is already queued.
+    private volatile boolean canceled;
+
+    ScheduledTask(long dueNanos, Runnable task) {
+      this.dueNanos = dueNanos;
+      this.task = task;
+    }
+
+    void sleep(long nanos) {
+      sleeping = timers.schedule(() -> execute(this::wake), nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void wake() {
+      if (canceled) {
+        return;
+      }
+      long leftNanos = dueNanos - nanos();
+      if (leftNanos > 0) {
+        sleep(leftNanos);
+      } else {
+        task.run();
+      }
+    }
+
+    @Override
+    public void cancel() {
+      canceled = true;
+      Objects.requireNonNull(sleeping).cancel(false);
+    }
+  }
+}

@@ -1,0 +1,254 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.NodeApiServer;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.network.ClusterJoinClient;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.SerialEventLoop;
+import io.lumeo.cluster.network.TlsRpcServer;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.RequestLog;
+import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.problem.RemedyAction;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// A running master, datanode or gateway.
+///
+/// Components are closed in reverse start order: listeners first, then the event loop, then the
+/// disks.
+public final class ClusterNode implements Closeable {
+  private static final System.Logger LOG = System.getLogger(ClusterNode.class.getName());
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+
+  private final Consumer<Throwable> onFatal;
+  private final RequestInterceptor interceptor;
+  private final LongSupplier clock;
+  private final RequestLog requests;
+  private final Closer closer;
+  private volatile NodeConfiguration configuration;
+
+  private ClusterNode(
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      RequestInterceptor interceptor,
+      LongSupplier clock) {
+    this.clock = clock;
+    this.interceptor = interceptor;
+    this.configuration = configuration;
+    this.onFatal = onFatal;
+    closer = new Closer(configuration.id());
+    requests =
+        new RequestLogWriter(
+            configuration.logDirectory(),
+            configuration.id(),
+            InstantSource.system(),
+            logWriter(closer));
+  }
+
+  /// Registered first and thus closed last, when it writes the queued entries.
+  private static Executor logWriter(Closer closer) {
+    var writer =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().name("request-log").daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    closer.<AutoCloseable>register(() -> {
+      writer.shutdown();
+      if (!writer.awaitTermination(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        throw new IOException("timed out writing the request log; check the disk that holds 'log_dir'");
+      }
+    });
+    return writer;
+  }
+
+  /// Starts a node, first joining with its token if it has no certificate.
+  ///
+  /// @param onFatal called on an unrecoverable failure
+  /// @throws StorageException.Busy if its directory or a port is in use
+  public static ClusterNode start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
+      throws IOException {
+    return start(configuration, onFatal, RequestInterceptor.NONE, System::nanoTime);
+  }
+
+  static ClusterNode start(
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      RequestInterceptor interceptor,
+      LongSupplier clock)
+      throws IOException {
+    var node = new ClusterNode(configuration, onFatal, interceptor, clock);
+    try {
+      node.start();
+      return node;
+    } catch (IOException | RuntimeException e) {
+      try {
+        node.close();
+      } catch (IOException closeFailure) {
+        e.addSuppressed(closeFailure);
+      }
+      throw e;
+    }
+  }
+
+  /// Stops the node cleanly. All components are closed even if one fails.
+  @Override
+  public void close() throws IOException {
+    closer.close();
+  }
+
+  private void start() throws IOException {
+    configuration.warnings().forEach(note -> LOG.log(Level.WARNING, note));
+    register(DirectoryLock.acquire(configuration.dataDirectory()));
+    if (configuration.logDirectory() != null) {
+      Files.createDirectories(configuration.logDirectory());
+    }
+    PortChecker.requireFree(configuration);
+    var credentials = credentials();
+    switch (configuration.role()) {
+      case NodeConfiguration.MasterConfig role -> MasterBootstrap.start(this, credentials, role);
+      case NodeConfiguration.DatanodeConfig role -> DatanodeBootstrap.start(this, credentials, role);
+      case NodeConfiguration.GatewayConfig role -> GatewayBootstrap.start(this, credentials, role);
+    }
+    LOG.log(
+        Level.INFO,
+        "{0} of cluster {1} has started on {2}",
+        configuration.id(),
+        credentials.clusterUuid(),
+        configuration.endpoint());
+  }
+
+  private NodeCredentials credentials() throws IOException {
+    if (!NodeCredentials.exist(configuration.certificates())) {
+      join();
+    }
+    var credentials = NodeCredentials.load(configuration.certificates());
+    var holder = credentials.peer();
+    if (!holder.equals(configuration.peer())) {
+      throw new StorageException.InvalidArgument(
+          "%s belongs to the %s %s; use a separate 'data_dir' for %s"
+              .formatted(
+                  configuration.dataDirectory(),
+                  JsonRecordMapper.enumName(holder.role()),
+                  holder.id(),
+                  configuration.id()));
+    }
+    return credentials;
+  }
+
+  private void join() throws IOException {
+    var token = configuration.joinToken();
+    if (token == null || configuration.masters().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s has no certificate yet".formatted(configuration.id()),
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction(
+                  ("set 'master_address' and a 'join_token' from '{command}', or create a"
+                      + " cluster with '%s'")
+                      .formatted(RemedyAction.CREATE_CLUSTER.of().command())));
+    }
+    ClusterJoinClient.join(
+        JoinToken.parse(token),
+        configuration.peer(),
+        configuration.masters(),
+        configuration.certificates());
+    LOG.log(Level.INFO, "{0} joined the cluster; its join token is no longer valid", configuration.id());
+  }
+
+  /// Returns the configuration currently in effect.
+  NodeConfiguration configuration() {
+    return configuration;
+  }
+
+  /// Records a configuration change applied at runtime.
+  void reconfigure(NodeConfiguration.RoleConfig role) {
+    configuration = JsonRecordMapper.with(configuration, "role", role);
+  }
+
+  Consumer<Throwable> onFatal() {
+    return onFatal;
+  }
+
+  RequestLog requests() {
+    return requests;
+  }
+
+  /// Registers a resource to be closed with the node.
+  <T extends AutoCloseable> T register(T resource) {
+    return closer.register(resource);
+  }
+
+  /// Registers a shutdown step. It is awaited with a timeout, since it may depend on other nodes.
+  void onStop(Supplier<CompletableFuture<Ack>> step) {
+    closer.<AutoCloseable>register(() -> {
+      try {
+        step.get().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      } catch (ExecutionException e) {
+        throw ClusterException.of(e);
+      } catch (TimeoutException _) {
+        throw new IOException(
+            "flushing pending writes timed out after " + UnitFormat.format(STOP_TIMEOUT));
+      }
+    });
+  }
+
+  EventLoop openLoop() {
+    return register(new SerialEventLoop(configuration.id(), clock, onFatal));
+  }
+
+  /// Serves the cluster protocol and the REST API on the node's port.
+  ///
+  /// @param roleRoutes the role-specific routes
+  void listen(
+      EventLoop loop,
+      NodeCredentials credentials,
+      RpcHandler service,
+      NodeHealthReporter report,
+      List<ApiRoute> roleRoutes)
+      throws IOException {
+    var routes =
+        new ArrayList<>(
+            new MonitoringRoutes(configuration.peer(), credentials.clusterUuid(), loop, report)
+                .routes());
+    routes.addAll(roleRoutes);
+    var api =
+        register(
+            new NodeApiServer(
+                configuration.peer(), routes, configuration.apiTrustedAddresses(), requests));
+    register(
+        TlsRpcServer.listen(
+            new InetSocketAddress(configuration.listen(), configuration.port()),
+            loop,
+            credentials,
+            api.timed(interceptor.wrap(configuration.id(), loop, service)),
+            api));
+  }
+}

@@ -1,0 +1,158 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.api.DatanodeRoutes;
+import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.datanode.Datanode.Counters;
+import io.lumeo.cluster.network.CertificateRenewer;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.network.TlsRpcTransport;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.store.CachingExtentStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// Assembles and starts a datanode, and reports its health and metrics.
+final class DatanodeBootstrap implements NodeHealthReporter {
+  private final Datanode datanode;
+  private final HeartbeatMonitor heartbeats;
+  private final DiskRollbackGuard rollbackGuard;
+  private final DatanodeDiskManager disks;
+  private final boolean asyncWal;
+  private final SlidingWindowRate<Counters> recent;
+
+  private DatanodeBootstrap(
+      EventLoop loop,
+      Datanode datanode,
+      HeartbeatMonitor heartbeats,
+      DiskRollbackGuard rollbackGuard,
+      DatanodeDiskManager disks,
+      boolean asyncWal) {
+    this.rollbackGuard = rollbackGuard;
+    this.disks = disks;
+    this.asyncWal = asyncWal;
+    this.datanode = datanode;
+    this.heartbeats = heartbeats;
+    recent = new SlidingWindowRate<>(loop, datanode::counters);
+    loop.execute(recent::start);
+  }
+
+  static void start(ClusterNode node, NodeCredentials credentials, NodeConfiguration.DatanodeConfig role)
+      throws IOException {
+    var configuration = node.configuration();
+    var disks = new DatanodeDiskManager(node, credentials.clusterUuid(), role);
+    var loop = node.openLoop();
+    var network =
+        new HeartbeatMonitor(
+            loop, node.register(new TlsRpcTransport(loop, credentials)), configuration.timings());
+    var stats = new DatanodeStatsReporter(loop, network, configuration.id(), role.asyncWal());
+    var datanode =
+        new Datanode(
+            loop,
+            stats,
+            new Datanode.Settings(
+                configuration.id(),
+                configuration.endpoint(),
+                configuration.host(),
+                role.zone(),
+                configuration.masters(),
+                ExtentGeometry.STANDARD,
+                configuration.timings(),
+                role.maxConcurrentWrites(),
+                role.readThreads()),
+            new HistoryMarkerFile(
+                configuration.dataDirectory(), configuration.id(), credentials.clusterUuid()),
+            disks.working(),
+            disks.unopened());
+    Consumer<Datanode.Disk> monitor =
+        disk -> stats.monitor(disk.name(), () -> datanode.times(disk.name()));
+    Consumer<Datanode.Disk> use =
+        disk ->
+            loop.execute(() -> loop.onComplete(datanode.add(disk), _ -> monitor.accept(disk), loop::fatal));
+    var checked =
+        new DiskRollbackGuard(configuration, loop, network, disks.storesByName(), datanode, node.onFatal());
+    loop.execute(() -> {
+      disks.working().forEach(monitor);
+      datanode.start();
+      checked.check();
+      CertificateRenewer.start(loop, network, credentials, configuration.masters());
+    });
+    node.listen(
+        loop,
+        credentials,
+        checked,
+        new DatanodeBootstrap(loop, datanode, network, checked, disks, role.asyncWal()),
+        new DatanodeRoutes(loop, datanode, datanode::checkpoint, () -> disks.reload(use)).routes());
+    node.onStop(datanode::stop);
+  }
+
+  @Override
+  public List<String> problems() {
+    var problems = new ArrayList<>(heartbeats.problems());
+    problems.addAll(rollbackGuard.problems());
+    if (datanode.status().disks().stream().allMatch(disk -> disk.failure() != null)) {
+      problems.add("all disks have failed");
+    }
+    return problems;
+  }
+
+  @Override
+  public void collectMetrics(NodeMetricsBuilder metrics) {
+    heartbeats.measure(metrics);
+    var usage = new TreeMap<String, Double>();
+    var failed = new TreeMap<String, Double>();
+    for (var disk : datanode.status().disks()) {
+      usage.put(disk.name(), 100.0 * disk.usedBytes() / Math.max(1, disk.capacityBytes()));
+      failed.put(disk.name(), disk.failure() == null ? 0.0 : 1.0);
+    }
+    metrics.gauges("disk_usage_percent", "Disk usage in percent.", "disk", usage);
+    metrics.gauges("disk_failed", "1 if the disk has failed.", "disk", failed);
+    var ticks = new TreeMap<String, Double>();
+    disks
+        .working()
+        .forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
+    metrics.gauges(
+        "disk_snapshot_ticks_left",
+        "Remaining copy-on-write extent operations on the disk.",
+        "disk",
+        ticks);
+    metrics.gauge(
+        "wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);
+    measureCaches(metrics);
+    var total = datanode.counters();
+    metrics.gauge("chunk_count", "Extent replicas stored on this datanode.", total.replicas());
+    metrics.gauge(
+        "damaged_chunks", "Replicas with a checksum mismatch.", total.damagedReplicas());
+    metrics.counter("read_bytes", "Bytes read for gateways.", total.readBytes());
+    metrics.counter("write_bytes", "Bytes written for gateways.", total.writtenBytes());
+    metrics.counter("repair_bytes", "Bytes copied here from other datanodes.", total.syncedBytes());
+    metrics.gauge(
+        "read_throughput_mbps",
+        "Read throughput in MB/s over the last minute.",
+        recent.perSecond(Counters::readBytes) / 1e6);
+    metrics.gauge(
+        "write_throughput_mbps",
+        "Write throughput in MB/s over the last minute.",
+        recent.perSecond(Counters::writtenBytes) / 1e6);
+    metrics.gauge(
+        "io_latency_ms",
+        "Mean read, write and flush latency over the last minute.",
+        recent.ratio(Counters::requestNanos, Counters::requests) / 1e6);
+  }
+
+  private void measureCaches(NodeMetricsBuilder metrics) {
+    long hits = 0;
+    long misses = 0;
+    for (var disk : disks.working()) {
+      if (disk.store() instanceof CachingExtentStore cached) {
+        hits += cached.counts().hits();
+        misses += cached.counts().misses();
+      }
+    }
+    metrics.counter("read_cache_hits", "Small reads served from the read cache.", hits);
+    metrics.counter("read_cache_misses", "Small reads that missed the read cache.", misses);
+  }
+}

@@ -1,0 +1,116 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.backup.MetadataBackupImage;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.metadata.DiskCounterRemover;
+import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.common.DurableFiles;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Restores a master from a backup unpacked in its `data_dir` by bootstrapping a new Raft log.
+///
+/// A backup is used only once: a master that later loses its log must not bootstrap again. The
+/// state file is therefore renamed when the log is created, and deleted when the restore completes.
+record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentials) {
+  private static final System.Logger LOG = System.getLogger(MasterRestorer.class.getName());
+  private static final String IN_PROGRESS_FILE = MetadataBackupImage.STATE + ".begun";
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /// To be called before the log is opened.
+  ///
+  /// @return empty if there is nothing to restore
+  Optional<MetadataBackup> begin(ConsensusProvider consensus) throws IOException {
+    var unpacked = directory().resolve(MetadataBackupImage.STATE);
+    boolean isNew = Files.exists(unpacked);
+    if (!isNew && Files.notExists(directory().resolve(IN_PROGRESS_FILE))) {
+      return Optional.empty();
+    }
+    var saved = MetadataBackupImage.read(directory(), isNew ? MetadataBackupImage.STATE : IN_PROGRESS_FILE);
+    if (isNew) {
+      bootstrapLog(consensus, saved.description());
+      DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
+    }
+    LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
+    var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
+    var image = DiskCounterRemover.removeFrom(ExtentGeometry.STANDARD, saved.image());
+    return Optional.of(new MetadataBackup(ExtentGeometry.STANDARD, image, revoked));
+  }
+
+  /// Deletes the backup once the state has been restored from it. Must run on the event loop.
+  void cleanUpWhenRestored(EventLoop loop, MasterStateMachine machine) {
+    if (machine.state().isEmpty()) {
+      loop.schedule(POLL_INTERVAL, () -> cleanUpWhenRestored(loop, machine));
+    } else if (machine.state().isRestored()) {
+      loop.onComplete(
+          loop.runBlocking(() -> Files.deleteIfExists(directory().resolve(IN_PROGRESS_FILE))),
+          _ -> {},
+          failure ->
+              LOG.log(Level.WARNING, "cannot delete the restored backup: {0}", failure.getMessage()));
+    } else {
+      LOG.log(
+          Level.ERROR,
+          "ignoring the backup in {0} because other masters started without it; stop all"
+              + " masters, clear their state and unpack it on each",
+          directory());
+    }
+  }
+
+  /// After `lumeo cluster init` the directory names the first members already.
+  private void bootstrapLog(ConsensusProvider consensus, MetadataBackupImage.BackupDescriptor backup) throws IOException {
+    var raft = configuration.raftDirectory();
+    Files.createDirectories(raft);
+    if (hasLog(configuration)) {
+      throw new StorageException.InvalidArgument(
+          ("%s has both a backup to restore and existing state; move %s away on every"
+              + " master to restore, or delete %s")
+              .formatted(configuration.id(), raft, directory()));
+    }
+    if (!entries(raft).isEmpty()) {
+      return;
+    }
+    if (!isOfThisCluster(backup)) {
+      throw new StorageException.InvalidArgument(
+          ("the backup in %s belongs to cluster %s, but %s belongs to cluster %s; unpack a"
+              + " backup of that cluster")
+              .formatted(
+                  directory(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
+    }
+    if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
+      throw new StorageException.InvalidArgument(
+          ("%s was not a master when the backup was taken; delete %s so that it joins the"
+              + " others after the restore")
+              .formatted(configuration.id(), directory()));
+    }
+    consensus.bootstrap(raft, backup.masters());
+  }
+
+  static boolean hasLog(NodeConfiguration master) throws IOException {
+    var raft = master.raftDirectory();
+    return Files.exists(raft) && entries(raft).stream().anyMatch(Files::isDirectory);
+  }
+
+  private static List<Path> entries(Path directory) throws IOException {
+    try (var listed = Files.list(directory)) {
+      return listed.toList();
+    }
+  }
+
+  private boolean isOfThisCluster(MetadataBackupImage.BackupDescriptor backup) {
+    return backup.cluster().equals(credentials.clusterUuid());
+  }
+
+  private Path directory() {
+    return configuration.dataDirectory().resolve(MetadataBackupImage.DIRECTORY);
+  }
+}

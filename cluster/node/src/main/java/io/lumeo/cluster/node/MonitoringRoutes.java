@@ -1,0 +1,71 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.api.SnakeCaseJson;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// The monitoring routes of every node: `/metrics` and `/api/v1/health`. They are unauthenticated,
+/// so they are read-only and reveal no volume names.
+final class MonitoringRoutes {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
+
+  private final PeerIdentity node;
+  private final String cluster;
+  private final EventLoop loop;
+  private final NodeHealthReporter report;
+
+  /// The body of `/api/v1/health`.
+  record NodeHealth(
+      String node, PeerIdentity.Role role, String cluster, boolean healthy, List<String> problems) {}
+
+  MonitoringRoutes(PeerIdentity node, String cluster, EventLoop loop, NodeHealthReporter report) {
+    this.node = node;
+    this.cluster = cluster;
+    this.loop = loop;
+    this.report = report;
+  }
+
+  List<ApiRoute> routes() {
+    return List.of(
+        ApiRoute.of("GET", "/metrics", "Get this node's Prometheus metrics.", _ -> onLoop(this::metrics))
+            .produces(BodyType.other(PROMETHEUS))
+            .permitAll(),
+        ApiRoute.of(
+                "GET",
+                "/api/v1/health",
+                "Get this node's health; returns 503 if it is unhealthy.",
+                _ -> onLoop(() -> health(report.problems())))
+            .produces(BodyType.one(NodeHealth.class))
+            .permitAll());
+  }
+
+  private ApiResponse metrics() {
+    var metrics = new NodeMetricsBuilder(cluster, node.id());
+    report.collectMetrics(metrics);
+    return ApiResponse.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private ApiResponse health(List<String> problems) {
+    return SnakeCaseJson.response(new NodeHealth(node.id(), node.role(), cluster, problems.isEmpty(), problems))
+        .withStatus(problems.isEmpty() ? 200 : 503);
+  }
+
+  private ApiResponse onLoop(Supplier<ApiResponse> page) {
+    return CompletableFuture.supplyAsync(page, loop)
+        .completeOnTimeout(
+            health(List.of("the event loop is not responding")),
+            TIMEOUT.toMillis(),
+            TimeUnit.MILLISECONDS)
+        .join();
+  }
+}

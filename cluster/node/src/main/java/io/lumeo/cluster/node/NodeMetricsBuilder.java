@@ -1,0 +1,58 @@
+package io.lumeo.cluster.node;
+
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Collects a node's metrics for one scrape. Every sample has the labels `cluster` and `node`.
+final class NodeMetricsBuilder {
+  private static final String PREFIX = "lumeofs_";
+
+  private final Labels labels;
+  private final List<MetricSnapshot> metrics = new ArrayList<>();
+
+  NodeMetricsBuilder(String cluster, String node) {
+    labels = Labels.of("cluster", cluster, "node", node);
+  }
+
+  void gauge(String name, String help, double value) {
+    metrics.add(
+        GaugeSnapshot.builder()
+            .name(PREFIX + name)
+            .help(help)
+            .dataPoint(point(labels, value))
+            .build());
+  }
+
+  void gauge(String name, String help, long count) {
+    gauge(name, help, (double) count);
+  }
+
+  void gauges(String name, String help, String label, Map<String, Double> values) {
+    var gauge = GaugeSnapshot.builder().name(PREFIX + name).help(help);
+    values.forEach((key, value) -> gauge.dataPoint(point(labels.add(label, key), value)));
+    metrics.add(gauge.build());
+  }
+
+  /// Prometheus' client appends `_total` to the name.
+  void counter(String name, String help, long total) {
+    var point = CounterDataPointSnapshot.builder().labels(labels).value((double) total).build();
+    metrics.add(CounterSnapshot.builder().name(PREFIX + name).help(help).dataPoint(point).build());
+  }
+
+  String text() {
+    return PrometheusTextFormatWriter.create().toDebugString(new MetricSnapshots(metrics));
+  }
+
+  private static GaugeDataPointSnapshot point(Labels labels, double value) {
+    return GaugeDataPointSnapshot.builder().labels(labels).value(value).build();
+  }
+}

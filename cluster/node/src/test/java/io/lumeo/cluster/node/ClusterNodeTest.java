@@ -1,0 +1,281 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ClusterNodeTest {
+  private static final byte[] BYTES = "first light".repeat(1000).getBytes(StandardCharsets.UTF_8);
+
+  @TempDir Path directory;
+
+  @Test
+  void flushedDataSurvivesAFullRestartAndAppearsInMetrics() throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 1, 1, 1);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var options = new ClusterVolumeChange.Options(1, 1, false, null, false);
+      var create =
+          new ClusterVolumeChange.Create(
+              UUID.randomUUID().toString(), "v", 1 << 20, options, new TreeSet<>());
+      patiently(admin, new AdminRequest.Submit("create", create));
+      try (var client = connect(cluster)) {
+        client.write(0, MemorySegment.ofArray(BYTES));
+        client.flush();
+      }
+
+      var names = List.of("master-1", "datanode-1", "gateway-1");
+      for (var name : names.reversed()) {
+        cluster.stop(name);
+      }
+      for (var name : names) {
+        cluster.start(name);
+      }
+      cluster.awaitReady();
+
+      var read = new byte[BYTES.length];
+      try (var client = connect(cluster)) {
+        client.read(0, MemorySegment.ofArray(read));
+      }
+      assertThat(read).isEqualTo(BYTES);
+      var layout = cluster.layout();
+      assertThat(get(layout.node("master-1"), "/metrics"))
+          .containsPattern("(?m)^lumeofs_raft_is_leader\\{cluster=\".*\",node=\"master-1\"} 1\\.0$")
+          .contains(
+              "raft_term{",
+              "metadata_count{",
+              "file_metadata_ratio{",
+              "api_latency_ms{",
+              "heartbeat_failure_ratio{");
+      assertThat(get(layout.node("datanode-1"), "/metrics"))
+          .containsPattern("(?m)^lumeofs_chunk_count\\{.*} 1\\.0$")
+          .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} (0\\.0*[1-9]\\d*|.*E-\\d)$")
+          .contains("disk_usage_percent{", "write_throughput_mbps{", "io_latency_ms{");
+      for (var node : layout.nodes()) {
+        await()
+            .atMost(Timeouts.HANG)
+            .until(() -> get(node, "/api/v1/health").matches("(?s)200 .*\"healthy\":true.*"));
+      }
+      assertThat(get(layout.node("gateway-1"), "/api/v1/nodes")).startsWith("404");
+    }
+  }
+
+  @Test
+  void aMasterAndADatanodeJoinWithTokensThatWorkOnce() throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var first = cluster.layout().node("master-1");
+      var token = token(admin, PeerIdentity.Role.DATANODE);
+
+      cluster.start(joining(first, PeerIdentity.Role.DATANODE, "d", 20_001, token));
+      cluster.start(joining(first, PeerIdentity.Role.MASTER, "m", 20_002, token(admin, PeerIdentity.Role.MASTER)));
+
+      await()
+          .atMost(Timeouts.HANG)
+          .until(() -> {
+            var status = patiently(admin, new AdminRequest.GetStatus(false));
+            return status.masters().members().size() == 2 && status.datanodes().size() == 1;
+          });
+      var second = joining(first, PeerIdentity.Role.DATANODE, "e", 20_003, token);
+      assertThatThrownBy(() -> cluster.start(second))
+          .isInstanceOfSatisfying(
+              ClusterException.class,
+              e -> assertThat(e.code()).isEqualTo(ClusterException.Code.DENIED));
+    }
+  }
+
+  @Test
+  void aBadTokenWritesNothingToTheLogOfTheMasters() throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var master = cluster.layout().node("master-1");
+      var guess = JoinToken.create(admin.credentials());
+      // The entry that follows a commit may be late; one for the token would come every time.
+      await()
+          .pollInSameThread()
+          .untilAsserted(() -> {
+            long before = settledIndex(master);
+
+            assertThatThrownBy(
+                    () -> cluster.start(joining(master, PeerIdentity.Role.GATEWAY, "g", 20_001, guess)))
+                .hasMessageContaining("is unknown");
+
+            assertThat(appliedIndex(master)).isEqualTo(before);
+          });
+    }
+  }
+
+  /// On a busy machine a round may time out and cost an entry, so one read without is awaited.
+  @Test
+  @Nightly
+  void aReadNeedsAMajorityOfTheMastersButNotTheirLog() throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 3, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var masters = patiently(admin, new AdminRequest.GetStatus(false)).masters();
+      await()
+          .atMost(Timeouts.HANG)
+          .until(() -> {
+            long before = patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex();
+            return patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex()
+                == before;
+          });
+
+      for (var member : masters.members()) {
+        if (!member.node().equals(masters.leader())) {
+          cluster.stop(member.node());
+        }
+      }
+
+      assertThat(patiently(admin, new AdminRequest.GetStatus(true)).stale()).isTrue();
+    }
+  }
+
+  /// Ratis follows a commit with an entry of its own.
+  private static long settledIndex(NodeConfiguration master) {
+    var last = new AtomicLong(-1);
+    await()
+        .during(Duration.ofMillis(300))
+        .until(() -> {
+          long index = appliedIndex(master);
+          return last.getAndSet(index) == index;
+        });
+    return last.get();
+  }
+
+  private static long appliedIndex(NodeConfiguration master) throws IOException {
+    return Long.parseLong(
+        get(master, "/metrics").replaceFirst("(?s).*raft_applied_index\\{[^}]*} (\\d+).*", "$1"));
+  }
+
+  @Test
+  void nodeReportsStartupErrorsAndIsUnhealthyWithoutMasters() throws IOException {
+    var shape = new LocalCluster.ClusterTopology(1, 0, 1, LocalCluster.randomLoopback());
+    var gateway = LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("gateway-1");
+
+    try (var _ = ClusterNode.start(gateway, _ -> {})) {
+      assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader acknowledges");
+      assertThatThrownBy(() -> ClusterNode.start(gateway, _ -> {})).hasMessageContaining("is in use");
+      assertThatThrownBy(() ->
+              ClusterNode.start(
+                  JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+          .hasMessageContaining("cannot listen on");
+    }
+    assertThatThrownBy(() -> ClusterNode.start(JsonRecordMapper.with(gateway, "id", "other"), _ -> {}))
+        .hasMessageContaining("belongs to the gateway gateway-1");
+    assertThatThrownBy(() ->
+            ClusterNode.start(JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+        .hasMessageContaining("has no certificate yet");
+    assertThatThrownBy(() -> LocalCluster.create(new ClusterAdminDirectory(directory), shape))
+        .isInstanceOf(StorageException.AlreadyExists.class);
+  }
+
+  @Test
+  void theMountPointOfADiskThatIsNotMountedIsNotFilled() throws IOException {
+    var shape = new LocalCluster.ClusterTopology(1, 1, 0, LocalCluster.randomLoopback());
+    var disk = new NodeConfiguration.DiskConfig("d", directory.resolve("mount-point"), 1 << 30, false);
+    var datanode =
+        JsonRecordMapper.with(
+            LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("datanode-1"),
+            "role",
+            new NodeConfiguration.DatanodeConfig("z", List.of(disk), 1, 1, 0, false));
+    ClusterNode.start(datanode, _ -> {}).close();
+
+    Files.move(disk.directory(), directory.resolve("unmounted"));
+    Files.createDirectory(disk.directory());
+
+    assertThatThrownBy(() -> ClusterNode.start(datanode, _ -> {})).hasMessageContaining("mount the disk");
+    assertThat(disk.directory()).isEmptyDirectory();
+  }
+
+  @Test
+  void aNewClusterAvoidsPortsThatAreTaken() throws IOException {
+    var address = LocalCluster.randomLoopback();
+    int usual =
+        LocalCluster.create(
+                new ClusterAdminDirectory(directory.resolve("a")),
+                new LocalCluster.ClusterTopology(1, 0, 0, address))
+            .node("master-1")
+            .port();
+
+    try (var _ = new ServerSocket(usual, 1, InetAddress.getByName(address))) {
+      var cluster =
+          LocalCluster.create(
+              new ClusterAdminDirectory(directory.resolve("b")),
+              new LocalCluster.ClusterTopology(1, 0, 0, address));
+
+      assertThat(cluster.node("master-1").port()).isGreaterThan(usual);
+    }
+  }
+
+  private NodeConfiguration joining(
+      NodeConfiguration master, PeerIdentity.Role role, String id, int port, JoinToken token)
+      throws IOException {
+    var text =
+        "{node_id: %s, address: %s, port: %d, data_dir: %1$s, master_address: '%s', join_token: %s%s}"
+            .formatted(
+                id,
+                master.address(),
+                port,
+                master.endpoint(),
+                token,
+                role == PeerIdentity.Role.DATANODE ? ", disks: [{name: d, capacity: 1G}]" : "");
+    return NodeConfiguration.read(Files.writeString(directory.resolve(id + ".yaml"), text), role);
+  }
+
+  private static JoinToken token(AdminClient admin, PeerIdentity.Role role) throws IOException {
+    var token = JoinToken.create(admin.credentials());
+    patiently(admin, new AdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
+    return token;
+  }
+
+  private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request)
+      throws IOException {
+    return admin.call(request, Timeouts.HANG, Timeouts.HANG);
+  }
+
+  private static NbdClient connect(InProcessCluster cluster) throws IOException {
+    return NbdClient.connect(
+        UnixDomainSocketAddress.of(cluster.layout().directory().nbdSocket()), "v");
+  }
+
+  /// The status code, a space, and the body.
+  private static String get(NodeConfiguration node, String path) throws IOException {
+    try (var socket = new Socket(node.address(), node.port())) {
+      socket
+          .getOutputStream()
+          .write(
+              "GET %s HTTP/1.1\r\nHost: n\r\n\r\n"
+                  .formatted(path)
+                  .getBytes(StandardCharsets.UTF_8));
+      var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return response.replaceFirst("(?s)^HTTP/1.1 (\\d+ ).*?\r\n\r\n", "$1");
+    }
+  }
+}

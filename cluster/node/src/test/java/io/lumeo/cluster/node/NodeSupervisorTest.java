@@ -1,0 +1,3 @@
+package io.lumeo.cluster.node;
+
+class NodeSupervisorTest {}

@@ -1,0 +1,134 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.http.PercentEncoding;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Dispatches requests to S3 operations. Unsupported features are rejected, never ignored: a `PUT`
+/// of a retention setting must not overwrite the object, and a request for encryption must not
+/// appear to succeed.
+final class S3Router {
+  /// Query parameters that do not select an operation.
+  private static final Pattern ARGUMENT =
+      Pattern.compile(
+          "prefix|delimiter|encoding-type|list-type|continuation-token|start-after|fetch-owner"
+              + "|(key-|version-id-|upload-id-|part-number-)?marker|max-(keys|uploads|parts|buckets)"
+              + "|versionId|response-.*|x-id");
+
+  private static final Pattern UNSUPPORTED_HEADER =
+      Pattern.compile(
+          "x-amz-((copy-source-)?server-side-encryption.*|object-lock-.*|grant-.*|tagging"
+              + "|website-redirect-location|write-offset-bytes|rename-source|if-match-.*"
+              + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
+
+  /// Headers that are supported only when deleting an object.
+  private static final Set<String> DELETE_CONDITION_HEADERS =
+      Set.of("x-amz-if-match-size", "x-amz-if-match-last-modified-time");
+
+  /// Headers that are accepted only with values that match the default behavior.
+  private static final Map<String, Set<String>> ALLOWED_HEADER_VALUES =
+      Map.of(
+          "x-amz-acl", Set.of("private", "bucket-owner-full-control"),
+          "x-amz-storage-class", Set.of("STANDARD"),
+          "x-amz-bucket-object-lock-enabled", Set.of("false", "False"));
+
+  private final BucketOperations buckets;
+  private final ListOperations listings;
+  private final ObjectOperations objects;
+  private final DeleteOperations deletions;
+  private final MultipartOperations uploads;
+
+  S3Router(VersionedFileStore files, InstantSource clock) {
+    var all = new BucketManager(files, clock);
+    var versions = new ObjectVersionResolver(files, all);
+    buckets = new BucketOperations(all);
+    listings = new ListOperations(files, all);
+    objects = new ObjectOperations(files, all, versions);
+    deletions = new DeleteOperations(files, all, versions);
+    uploads = new MultipartOperations(files, all, versions);
+  }
+
+  S3Response dispatch(S3RequestContext call) throws IOException {
+    var operation = operation(call.request());
+    boolean deletesObject = operation.equals("DELETE") && !call.key().isEmpty();
+    requireSupported(call.request(), deletesObject ? DELETE_CONDITION_HEADERS : Set.of());
+    if (call.request().path().equals("/")) {
+      if (!operation.equals("GET")) {
+        throw unsupported(operation);
+      }
+      return buckets.list(call);
+    }
+    if (!BucketManager.isValidName(call.bucket())) {
+      throw operation.equals("PUT") && call.key().isEmpty()
+          ? Code.INVALID_BUCKET_NAME.exception(BucketManager.NAME_RULE)
+          : BucketManager.noSuchBucket();
+    }
+    return call.key().isEmpty() ? dispatchBucket(operation, call) : dispatchObject(operation, call);
+  }
+
+  private S3Response dispatchBucket(String operation, S3RequestContext call) throws IOException {
+    return switch (operation) {
+      case "PUT" -> buckets.create(call);
+      case "HEAD" -> buckets.head(call);
+      case "DELETE" -> buckets.delete(call);
+      case "GET ?location" -> buckets.location(call);
+      case "GET ?acl" -> buckets.acl(call);
+      case "GET ?versioning" -> buckets.versioning(call);
+      case "PUT ?versioning" -> buckets.setVersioning(call);
+      case "GET" -> listings.listObjects(call);
+      case "GET ?versions" -> listings.listVersions(call);
+      case "GET ?uploads" -> uploads.list(call);
+      case "POST ?delete" -> deletions.deleteObjects(call);
+      default -> throw unsupported(operation);
+    };
+  }
+
+  private S3Response dispatchObject(String operation, S3RequestContext call) throws IOException {
+    boolean isCopy = call.request().header(ObjectVersionResolver.COPY_SOURCE).isPresent();
+    return switch (operation) {
+      case "PUT" -> isCopy ? objects.copy(call) : objects.put(call);
+      case "GET", "HEAD", "GET ?partNumber", "HEAD ?partNumber" -> objects.get(call);
+      case "GET ?acl" -> objects.acl(call);
+      case "GET ?tagging" -> objects.tags(call);
+      case "DELETE" -> deletions.deleteObject(call);
+      case "POST ?uploads" -> uploads.initiate(call);
+      case "PUT ?partNumber ?uploadId" -> isCopy ? uploads.copyPart(call) : uploads.putPart(call);
+      case "GET ?uploadId" -> uploads.parts(call);
+      case "POST ?uploadId" -> uploads.complete(call);
+      case "DELETE ?uploadId" -> uploads.abort(call);
+      default -> throw unsupported(operation);
+    };
+  }
+
+  /// Returns the method and the parameters that select an operation, such as `PUT ?versioning`.
+  static String operation(S3Request request) {
+    return request.query().keySet().stream()
+        .filter(name -> !ARGUMENT.matcher(name).matches())
+        .sorted()
+        .map(name -> " ?" + PercentEncoding.encode(name))
+        .collect(Collectors.joining("", request.method(), ""));
+  }
+
+  private static void requireSupported(S3Request request, Set<String> exempt) throws S3Exception {
+    for (var header : request.headers().entrySet()) {
+      var values = ALLOWED_HEADER_VALUES.get(header.getKey());
+      if (!header.getValue().isEmpty()
+          && !exempt.contains(header.getKey())
+          && (values == null
+              ? UNSUPPORTED_HEADER.matcher(header.getKey()).matches()
+              : !values.contains(header.getValue()))) {
+        throw unsupported("the feature requested by header %s".formatted(header.getKey()));
+      }
+    }
+  }
+
+  private static S3Exception unsupported(String feature) {
+    return Code.NOT_IMPLEMENTED.exception(feature + " is not supported");
+  }
+}

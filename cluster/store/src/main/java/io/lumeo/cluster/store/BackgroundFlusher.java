@@ -1,0 +1,47 @@
+package io.lumeo.cluster.store;
+
+import java.io.IOException;
+import java.util.concurrent.Executor;
+
+/// Flushes streamed data in the background, so that the final flush is short. Thread-safe.
+final class BackgroundFlusher {
+  private static final long STEP_BYTES = 16L << 20;
+
+  private final StoreFile file;
+  private final Executor background;
+  private final StoreHealth health;
+  private long unflushedBytes;
+  private boolean running;
+
+  BackgroundFlusher(StoreFile file, Executor background, StoreHealth health) {
+    this.file = file;
+    this.background = background;
+    this.health = health;
+  }
+
+  synchronized void onWritten(long lengthBytes) {
+    unflushedBytes += lengthBytes;
+    if (unflushedBytes >= STEP_BYTES && !running) {
+      running = true;
+      background.execute(this::flushInBackground);
+    }
+  }
+
+  void flush() throws IOException {
+    synchronized (this) {
+      unflushedBytes = 0;
+    }
+    file.flush();
+  }
+
+  private void flushInBackground() {
+    try {
+      flush();
+    } catch (IOException | RuntimeException e) {
+      var _ = health.fail(e); // reported to the next caller
+    }
+    synchronized (this) {
+      running = false;
+    }
+  }
+}
