@@ -137,12 +137,12 @@ class HostConsentTest {
   void aPlanIsNotTakenBackUnasked() throws IOException {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains("old, lumeo-trash-")) {
-        throw new SimulatedHost.Killed();
+        throw new SimulatedHost.SimulatedCrash();
       }
     });
     try {
       lumeo.run("volume", "delete", "vg/old", "--yes");
-    } catch (SimulatedHost.Killed thatIsWanted) {
+    } catch (SimulatedHost.SimulatedCrash thatIsWanted) {
       assertThat(thatIsWanted).isNotNull();
     }
     host.beforeEachChange(_ -> {});

@@ -3,9 +3,9 @@ package io.lumeo.rest;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolView;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.prometheus.metrics.config.EscapingScheme;
@@ -26,7 +26,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /// Exports pool, volume and NBD metrics in the Prometheus text format, collected at each scrape.
-record Metrics(OpenPool volumes, String version) {
+record Metrics(PoolHandle volumes, String version) {
   private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
 
   static final String MEDIA_TYPE = WRITER.getContentType();
@@ -77,7 +77,7 @@ record Metrics(OpenPool volumes, String version) {
         .build();
   }
 
-  private static void writeExports(OutputStream out, PoolView pool, List<ExportView> exports)
+  private static void writeExports(OutputStream out, ThinPoolView pool, List<ExportView> exports)
       throws IOException {
     Function<ExportView, Labels> labels =
         one -> Labels.of("pool", pool.name(), "export", one.name());
@@ -87,7 +87,7 @@ record Metrics(OpenPool volumes, String version) {
         all.gauge("connections", "NBD clients that use the export.", ExportView::connectionCount));
     // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
     var active =
-        exports.stream().filter(one -> one.connectionCount() > 0 || !one.io().equals(IoView.NONE));
+        exports.stream().filter(one -> one.connectionCount() > 0 || !one.io().equals(IoCountersView.NONE));
     var used = new Series<>("export", active.toList(), labels);
     write(
         out,
@@ -98,7 +98,7 @@ record Metrics(OpenPool volumes, String version) {
             "written_bytes", "Bytes written by NBD clients.", one -> one.io().writtenBytes()));
   }
 
-  private static void writePool(OutputStream out, PoolView pool) throws IOException {
+  private static void writePool(OutputStream out, ThinPoolView pool) throws IOException {
     var own = new Series<>("pool", List.of(pool), _ -> Labels.of("pool", pool.name()));
     var modes =
         new Series<>(
@@ -107,18 +107,18 @@ record Metrics(OpenPool volumes, String version) {
             mode -> Labels.of("pool", pool.name(), "mode", JsonRecordMapper.enumName(mode)));
     write(
         out,
-        own.gauge("data_size_bytes", "Size of the data device.", PoolView::dataSizeBytes),
-        own.gauge("data_used_bytes", "Data in use.", PoolView::dataUsedBytes),
-        own.gauge("metadata_size_bytes", "Size of the metadata.", PoolView::metadataSizeBytes),
-        own.gauge("metadata_used_bytes", "Metadata in use.", PoolView::metadataUsedBytes),
+        own.gauge("data_size_bytes", "Size of the data device.", ThinPoolView::dataSizeBytes),
+        own.gauge("data_used_bytes", "Data in use.", ThinPoolView::dataUsedBytes),
+        own.gauge("metadata_size_bytes", "Size of the metadata.", ThinPoolView::metadataSizeBytes),
+        own.gauge("metadata_used_bytes", "Metadata in use.", ThinPoolView::metadataUsedBytes),
         own.gauge(
             "low_water_bytes",
             "Free space threshold that triggers a request to extend the pool.",
-            PoolView::lowWaterBytes),
+            ThinPoolView::lowWaterBytes),
         own.gauge(
             "virtual_size_bytes",
             "Total size of all volumes and snapshots.",
-            PoolView::virtualSizeBytes),
+            ThinPoolView::virtualSizeBytes),
         own.gauge(
             "needs_check",
             "1 if the pool rejects writes until its metadata is checked.",
@@ -130,9 +130,9 @@ record Metrics(OpenPool volumes, String version) {
         own.gauge(
             "snapshot_ticks_left",
             "Remaining ticks of the snapshot clock.",
-            PoolView::snapshotTicksLeft),
-        own.gauge("volumes", "Volumes and clones in the pool.", PoolView::volumeCount),
-        own.gauge("snapshots", "Snapshots in the pool.", PoolView::snapshotCount),
+            ThinPoolView::snapshotTicksLeft),
+        own.gauge("volumes", "Volumes and clones in the pool.", ThinPoolView::volumeCount),
+        own.gauge("snapshots", "Snapshots in the pool.", ThinPoolView::snapshotCount),
         modes.gauge(
             "mode",
             "Pool mode: 1 for the current mode, 0 for the others.",

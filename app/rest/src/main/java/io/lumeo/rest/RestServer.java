@@ -11,7 +11,7 @@ import io.lumeo.http.HttpServer;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
@@ -108,7 +108,7 @@ public final class RestServer implements AutoCloseable {
     private final List<ResourceGroup> groups = new ArrayList<>();
     private final List<ApiResponse.BodyWriter> metrics = new ArrayList<>();
     private final Set<String> names = new HashSet<>();
-    private @Nullable OpenPool pool;
+    private @Nullable PoolHandle pool;
     private Events events = new Events();
     private Auditor auditor = _ -> {};
     private final SlowRequestLog slow = new SlowRequestLog(Duration.ofMillis(250), 200);
@@ -128,7 +128,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// The served pool, for `/health` and `/metrics`.
-    public Builder pool(OpenPool served) {
+    public Builder pool(PoolHandle served) {
       pool = served;
       return this;
     }

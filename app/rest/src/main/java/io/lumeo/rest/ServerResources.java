@@ -12,7 +12,7 @@ import io.lumeo.http.OpenApiGenerator;
 import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.SlowRequestLog;
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.HealthView;
 import io.lumeo.thin.PoolMode;
@@ -49,7 +49,7 @@ final class ServerResources implements ResourceGroup {
 
   private final String instance;
   private final String version;
-  private final @Nullable OpenPool pool;
+  private final @Nullable PoolHandle pool;
   private final List<ApiResponse.BodyWriter> pages;
   private final Events events;
   private final SlowRequestLog slow;
@@ -62,7 +62,7 @@ final class ServerResources implements ResourceGroup {
   ServerResources(
       String instance,
       String version,
-      @Nullable OpenPool pool,
+      @Nullable PoolHandle pool,
       List<ApiResponse.BodyWriter> pages,
       Events events,
       SlowRequestLog slow,

@@ -6,10 +6,10 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.rest.operations.Resources;
 import io.lumeo.service.client.Token;
 import io.lumeo.service.server.ServedSystems;
@@ -40,7 +40,7 @@ final class Api implements AutoCloseable {
   static final long MIB = 1L << 20;
 
   private static final ExportView EXPORT =
-      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoView.NONE);
+      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoCountersView.NONE);
 
   final HttpClient http = HttpClient.newHttpClient();
   final List<AuditEvent> deeds = new CopyOnWriteArrayList<>();
@@ -49,7 +49,7 @@ final class Api implements AutoCloseable {
   final Accounts accounts;
   final Tasks tasks;
   final Token token;
-  final OpenPool volumes;
+  final PoolHandle volumes;
   final RestServer server;
 
   Api(Path directory) throws IOException {
@@ -58,12 +58,12 @@ final class Api implements AutoCloseable {
 
   /// @param pool replaces the served pool
   /// @param more additional server settings
-  Api(Path directory, UnaryOperator<OpenPool> pool, UnaryOperator<RestServer.Builder> more)
+  Api(Path directory, UnaryOperator<PoolHandle> pool, UnaryOperator<RestServer.Builder> more)
       throws IOException {
     var files = PoolFiles.in(directory);
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
     volumes =
-        new OpenPool(
+        new PoolHandle(
             files.metadata().toFile().exists()
                 ? ThinVolumeManager.open(files, null)
                 : ThinVolumeManager.create(files, format),
@@ -77,7 +77,7 @@ final class Api implements AutoCloseable {
         more.apply(
                 serving(
                         RestServer.builder(address, token, "test", "0.0"),
-                        pool.apply(volumes.lend()),
+                        pool.apply(volumes.nonClosingView()),
                         directory)
                     .accounts(accounts)
                     .tasks(tasks)
@@ -90,11 +90,11 @@ final class Api implements AutoCloseable {
   /// Serves a pool as the system `local`, as a server without an agent does.
   ///
   /// @param pool must stay open when it is closed
-  static RestServer.Builder serving(RestServer.Builder http, OpenPool pool, Path directory) {
+  static RestServer.Builder serving(RestServer.Builder http, PoolHandle pool, Path directory) {
     var access =
-        new PoolAccess() {
+        new PoolConnector() {
           @Override
-          public OpenPool connect() {
+          public PoolHandle connect() {
             return pool;
           }
 
@@ -107,7 +107,7 @@ final class Api implements AutoCloseable {
     var host =
         new HostSetup(
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
-            new PoolSystem("local", access, state, Clock.systemUTC(), new Random()),
+            new PoolStorageSystem("local", access, state, Clock.systemUTC(), new Random()),
             LocalCommandRunner.direct());
     var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
     return http.pool(pool).resources(Resources.ofStorage(systems, Optional.of(pool)));

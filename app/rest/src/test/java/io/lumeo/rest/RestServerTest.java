@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.Clients;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.NetworkNamespace;
@@ -551,7 +551,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   /// The pool, for a test that overrides one of its changes.
-  private class Lent extends OpenPool {
+  private class Lent extends PoolHandle {
     Lent() {
       super(local.volumes(), local::exports);
     }

@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.Clients;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.NetworkNamespace;
@@ -34,7 +34,7 @@ abstract class RestServerTestBase {
   @TempDir Path directory;
 
   final HttpClient http = HttpClient.newHttpClient();
-  OpenPool local;
+  PoolHandle local;
   Token token;
   RestServer server;
   StorageSystem remote;
@@ -51,8 +51,8 @@ abstract class RestServerTestBase {
             false,
             3,
             List.of("a", "b", "c"),
-            new IoView(4096, 512, 2, 1));
-    local = new OpenPool(ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
+            new IoCountersView(4096, 512, 2, 1));
+    local = new PoolHandle(ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = Token.in(directory);
     server = start(0);
     remote = remote();
@@ -60,10 +60,10 @@ abstract class RestServerTestBase {
 
   RestServer start(int port) throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    return serving(local.lend(), address).start();
+    return serving(local.nonClosingView(), address).start();
   }
 
-  RestServer.Builder serving(OpenPool volumes, InetSocketAddress address) {
+  RestServer.Builder serving(PoolHandle volumes, InetSocketAddress address) {
     return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
   }
 
@@ -73,7 +73,7 @@ abstract class RestServerTestBase {
 
   StorageSystem remote() {
     var here =
-        new PoolSystem(
+        new PoolStorageSystem(
             "far",
             DirectoryPool.files(directory),
             directory.resolve("here"),
@@ -107,7 +107,7 @@ abstract class RestServerTestBase {
     local.close();
   }
 
-  void serve(OpenPool volumes) throws IOException {
+  void serve(PoolHandle volumes) throws IOException {
     server.close();
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = serving(volumes, address).start();

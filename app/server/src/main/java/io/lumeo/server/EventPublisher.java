@@ -13,8 +13,8 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.GrowthTarget;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.AlertResources.AlertView;
@@ -69,7 +69,7 @@ final class EventPublisher implements Monitoring {
       AgentState state,
       Events events,
       Tasks tasks,
-      Optional<OpenPool> pool,
+      Optional<PoolHandle> pool,
       Predicate<HostSettings> isServed)
       throws IOException {
     this.isServed = isServed;
@@ -160,13 +160,13 @@ final class EventPublisher implements Monitoring {
 
     private final AgentState state;
     private final Tasks tasks;
-    private final Optional<OpenPool> pool;
+    private final Optional<PoolHandle> pool;
 
     private long told;
     private Map<String, AlertView> alerts;
-    private @Nullable PoolView seen;
+    private @Nullable ThinPoolView seen;
 
-    Scan(AgentState state, Tasks tasks, Optional<OpenPool> pool) throws IOException {
+    Scan(AgentState state, Tasks tasks, Optional<PoolHandle> pool) throws IOException {
       this.state = state;
       this.tasks = tasks;
       this.pool = pool;

@@ -17,8 +17,8 @@ import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.settings.ProviderSettings;
 import io.lumeo.http.UserRole;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
@@ -159,7 +159,7 @@ public final class Operations implements Closeable {
                     .isPresent());
   }
 
-  private static Optional<PoolAccess> access(Path dir, Optional<ServedPool> pool) {
+  private static Optional<PoolConnector> access(Path dir, Optional<ServedPool> pool) {
     return pool.filter(served -> served.isServedFrom(dir)).map(served -> new Lent(served, dir));
   }
 
@@ -173,10 +173,10 @@ public final class Operations implements Closeable {
 
   /// Accesses this process's pool directly, because the listeners start later and stop earlier than
   /// the agent.
-  private record Lent(ServedPool pool, Path dir) implements PoolAccess {
+  private record Lent(ServedPool pool, Path dir) implements PoolConnector {
     @Override
-    public OpenPool connect() {
-      return pool.volumes().lend();
+    public PoolHandle connect() {
+      return pool.volumes().nonClosingView();
     }
 
     @Override

@@ -6,8 +6,8 @@ import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdMetadataContext;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.Serving;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ExportController;
 import io.lumeo.server.cluster.ChangesSince;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
@@ -75,8 +75,8 @@ public final class PoolExports implements NbdExportProvider {
   }
 
   private ThinVolume find(String name) throws IOException {
-    if (name.startsWith(OpenPool.INCOMPLETE_EXPORT_PREFIX)) {
-      var copy = volumes.get(name.substring(OpenPool.INCOMPLETE_EXPORT_PREFIX.length()));
+    if (name.startsWith(PoolHandle.INCOMPLETE_EXPORT_PREFIX)) {
+      var copy = volumes.get(name.substring(PoolHandle.INCOMPLETE_EXPORT_PREFIX.length()));
       if (VolumeTags.isIncompleteCopy(copy.tags())) {
         return copy;
       }
@@ -97,7 +97,7 @@ public final class PoolExports implements NbdExportProvider {
     } catch (StorageException.NotFound _) {
       // It may still be the name of a snapshot, or a uuid.
     }
-    return OpenPool.exportNames(volumes).find(export).map(VolumeRef::storedName).orElse(export);
+    return PoolHandle.exportNames(volumes).find(export).map(VolumeRef::storedName).orElse(export);
   }
 
   /// Whether a volume is offered to clients that do not name one.
@@ -139,11 +139,11 @@ public final class PoolExports implements NbdExportProvider {
   /// Applies `change` while the volume has no clients and accepts none.
   ///
   /// @param clients lists the clients, for the error message
-  <T> T undisturbed(ThinVolume volume, Function<ThinId, List<String>> clients, Serving.Change<T> change)
+  <T> T undisturbed(ThinVolume volume, Function<ThinId, List<String>> clients, ExportController.ExclusiveOperation<T> change)
       throws IOException {
     reserve(volume, clients);
     try {
-      return change.make();
+      return change.run();
     } finally {
       release(volume.id());
     }
@@ -187,7 +187,7 @@ public final class PoolExports implements NbdExportProvider {
   private @Nullable NbdMetadataContext changes(String snapshot, String since) throws IOException {
     try {
       var base =
-          OpenPool.exportNames(volumes)
+          PoolHandle.exportNames(volumes)
               .findSibling(volumes.uuid(volumes.get(snapshot)), since)
               .map(VolumeRef::storedName)
               .orElse(since);

@@ -8,10 +8,10 @@ import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.Serving;
-import io.lumeo.pools.Turn;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
@@ -44,7 +44,7 @@ public final class ServedPool implements Closeable {
   private final ThinVolumeManager volumes;
   private final boolean isNew;
   private final PoolExports exports;
-  private final OpenPool service;
+  private final PoolHandle service;
   private final NbdServer nbd;
   private final Optional<InetSocketAddress> nbdAddress;
 
@@ -60,7 +60,7 @@ public final class ServedPool implements Closeable {
     this.isNew = isNew;
     volumes.addListener(ServedPool::log);
     this.exports = new PoolExports(volumes);
-    this.service = new OpenPool(volumes, new NbdClients());
+    this.service = new PoolHandle(volumes, new NbdClients());
     this.nbd = startNbd();
     this.nbdAddress =
         nbd.addresses().stream()
@@ -105,7 +105,7 @@ public final class ServedPool implements Closeable {
           "%s is already served by process %d; use that server, or stop it with 'kill %2$d'"
               .formatted(options.directory(), first.get().pid()));
     }
-    return Turn.await(() ->
+    return PoolLockWaiter.await(() ->
         options.format().isReadOnly()
             ? ThinVolumeManager.openReadOnly(options.files())
             : ThinVolumeManager.openWithoutReclaim(options.files()));
@@ -163,7 +163,7 @@ public final class ServedPool implements Closeable {
   }
 
   /// Exposes the exports and their clients to the service layer.
-  private final class NbdClients implements Serving {
+  private final class NbdClients implements ExportController {
     @Override
     public List<ExportView> exports() {
       var clients = clients();
@@ -174,12 +174,12 @@ public final class ServedPool implements Closeable {
               view(
                   volume,
                   clients.getOrDefault(volume.id(), List.of()),
-                  io.getOrDefault(volume.name(), IoView.NONE)))
+                  io.getOrDefault(volume.name(), IoCountersView.NONE)))
           .toList();
     }
 
     @Override
-    public <T> T undisturbed(ThinVolume volume, Change<T> change) throws IOException {
+    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
       var made = exports.undisturbed(volume, id -> clients().getOrDefault(id, List.of()), change);
       forgetIfGone(volume.name());
       return made;
@@ -205,19 +205,19 @@ public final class ServedPool implements Closeable {
   }
 
   /// The I/O counters of every export ever opened, by name.
-  private Map<String, IoView> io() {
+  private Map<String, IoCountersView> io() {
     return nbd.statistics().exports().entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue().commands())));
   }
 
-  private static IoView io(Map<NbdCommand, NbdCommandStatistics> commands) {
+  private static IoCountersView io(Map<NbdCommand, NbdCommandStatistics> commands) {
     var none = new NbdCommandStatistics(0, 0, 0);
     var read = commands.getOrDefault(NbdCommand.READ, none);
     var written = commands.getOrDefault(NbdCommand.WRITE, none);
-    return new IoView(read.bytes(), written.bytes(), read.requests(), written.requests());
+    return new IoCountersView(read.bytes(), written.bytes(), read.requests(), written.requests());
   }
 
-  private ExportView view(ThinVolume volume, List<String> clients, IoView io) {
+  private ExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {
     // A snapshot's name alone may be ambiguous.
     var export = volume.isSnapshot() ? volumes.uuid(volume) : volume.name();
     return new ExportView(
@@ -274,7 +274,7 @@ public final class ServedPool implements Closeable {
   }
 
   /// The pool, as the commands and resources see it.
-  OpenPool volumes() {
+  PoolHandle volumes() {
     return service;
   }
 

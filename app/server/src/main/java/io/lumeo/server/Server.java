@@ -4,7 +4,7 @@ import io.lumeo.agent.process.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.Resources;
 import io.lumeo.service.client.NetworkNamespace;
@@ -263,7 +263,7 @@ public final class Server implements AutoCloseable {
   /// The pool, as the commands and resources see it.
   ///
   /// @throws java.util.NoSuchElementException if it has none
-  public OpenPool volumes() {
+  public PoolHandle volumes() {
     return pool.orElseThrow().volumes();
   }
 

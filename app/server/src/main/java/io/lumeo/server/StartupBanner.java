@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Size;
 import io.lumeo.nbd.SocketAddressFormatter;
-import io.lumeo.pools.PoolView;
+import io.lumeo.pools.ThinPoolView;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class StartupBanner {
         + "\nCtrl-C stops it.";
   }
 
-  private String pool(PoolView pool) {
+  private String pool(ThinPoolView pool) {
     var size = Size.human(pool.dataSizeBytes());
     var made =
         server.madePool()
@@ -86,7 +86,7 @@ final class StartupBanner {
   }
 
   /// A note for nearly full disks: a new pool is a sparse file.
-  private String shortage(PoolView pool) {
+  private String shortage(ThinPoolView pool) {
     long free = server.files().data().toFile().getUsableSpace();
     return server.madePool() && free < pool.dataSizeBytes()
         ? "\nThe disk has only %s free. Writes fail when it is full, even if the pool is not.\n"

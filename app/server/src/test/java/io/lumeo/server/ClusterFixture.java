@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -91,8 +91,8 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  ClusterAdministration administration() throws StorageSystemException {
-    return ClusterAdministration.of(system);
+  ClusterAdmin administration() throws StorageSystemException {
+    return ClusterAdmin.of(system);
   }
 
   BlockDevice connect(String volume) throws IOException {

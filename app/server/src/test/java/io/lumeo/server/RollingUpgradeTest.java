@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.driver.RollingUpgrade.Step;
+import io.lumeo.cluster.driver.RollingUpgrade.UpgradeStep;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
@@ -152,14 +152,14 @@ class RollingUpgradeTest {
   }
 
   private RollingUpgrade upgrade(
-      RollingUpgrade.Restart restart, Duration patience, BooleanSupplier stopAsked)
+      RollingUpgrade.NodeRestarter restart, Duration patience, BooleanSupplier stopAsked)
       throws StorageSystemException {
     return cluster
         .administration()
         .upgrade(new RollingUpgrade.Settings(restart, patience, _ -> {}, stopAsked));
   }
 
-  private void restart(Step step) {
+  private void restart(UpgradeStep step) {
     stopOnly(step);
     try {
       cluster.nodes().start(step.node());
@@ -168,7 +168,7 @@ class RollingUpgradeTest {
     }
   }
 
-  private void stopOnly(Step step) {
+  private void stopOnly(UpgradeStep step) {
     restarted.add(step.node());
     try {
       cluster.nodes().stop(step.node());

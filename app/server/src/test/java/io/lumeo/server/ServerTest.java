@@ -15,9 +15,9 @@ import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.Serving;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ExportController;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedFrom;
@@ -281,7 +281,7 @@ class ServerTest extends ServerTestBase {
       assertThat(server.volumes().exports().getFirst().io().writtenBytes()).isEqualTo(65536);
       server.volumes().delete(vol0(server), PoolProgressMonitor.NONE);
       server.volumes().volumes().createVolume("vol0", 1 << 20, Set.of(), null, null);
-      assertThat(server.volumes().exports().getFirst().io()).isEqualTo(IoView.NONE);
+      assertThat(server.volumes().exports().getFirst().io()).isEqualTo(IoCountersView.NONE);
     }
   }
 
@@ -415,7 +415,7 @@ class ServerTest extends ServerTestBase {
   @Test
   void aChangeActsOnTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
     var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT);
-    try (var service = new OpenPool(volumes, new RenamingServing(volumes))) {
+    try (var service = new PoolHandle(volumes, new RenamingServing(volumes))) {
       service.volumes().createVolume("v", 1 << 20, Set.of(), null, null);
       service.volumes().createVolume("other", 4 << 20, Set.of(), null, null);
       service.volumes().createSnapshot("s", "v", Set.of());
@@ -433,14 +433,14 @@ class ServerTest extends ServerTestBase {
   }
 
   /// Gives the volume's name to another one just before it is changed.
-  private record RenamingServing(ThinVolumeManager volumes) implements Serving {
+  private record RenamingServing(ThinVolumeManager volumes) implements ExportController {
     @Override
     public List<ExportView> exports() {
       return List.of();
     }
 
     @Override
-    public <T> T undisturbed(ThinVolume volume, Change<T> change) throws IOException {
+    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
       var other =
           volumes.list().stream()
               .filter(each -> !each.isSnapshot() && !each.id().equals(volume.id()))
@@ -448,7 +448,7 @@ class ServerTest extends ServerTestBase {
               .orElseThrow();
       volumes.rename(volume.name(), volume.name() + "-renamed");
       volumes.rename(other.name(), volume.name());
-      return change.make();
+      return change.run();
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /// Thread-safe.
 record CephClient(CommandRunner commands, CephSettings settings) {
   /// The timeout for commands that process an entire image.
-  static final Duration LONG = Duration.ofHours(24);
+  static final Duration LONG_TIMEOUT = Duration.ofHours(24);
 
   /// Without a limit, a client looks for its monitors for five minutes.
   private static final int CONNECT_SECONDS = 15;
@@ -49,14 +49,14 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   private static final Pattern ERRNO = Pattern.compile(": \\((\\d{1,3})\\) |\\[errno (\\d{1,3})]");
 
   List<String> rbd(String... arguments) {
-    return line("rbd", "--client-mount-timeout=" + CONNECT_SECONDS, arguments);
+    return commandLine("rbd", "--client-mount-timeout=" + CONNECT_SECONDS, arguments);
   }
 
   List<String> ceph(String... arguments) {
-    return line("ceph", "--connect-timeout=" + CONNECT_SECONDS, arguments);
+    return commandLine("ceph", "--connect-timeout=" + CONNECT_SECONDS, arguments);
   }
 
-  List<String> rados(Namespace namespace, String... arguments) {
+  List<String> rados(RbdNamespace namespace, String... arguments) {
     return rados(namespace.pool().name(), namespace.name(), arguments);
   }
 
@@ -66,29 +66,29 @@ record CephClient(CommandRunner commands, CephSettings settings) {
       all.addAll(List.of("--namespace", namespace));
     }
     all.addAll(List.of(arguments));
-    return line("rados", "--client-mount-timeout=" + CONNECT_SECONDS, all.toArray(String[]::new));
+    return commandLine("rados", "--client-mount-timeout=" + CONNECT_SECONDS, all.toArray(String[]::new));
   }
 
-  private List<String> line(String program, String patience, String... arguments) {
-    var line = new ArrayList<>(List.of(program, patience));
-    settings.identity().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
+  private List<String> commandLine(String program, String timeoutOption, String... arguments) {
+    var line = new ArrayList<>(List.of(program, timeoutOption));
+    settings.connectionOptions().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
     line.addAll(List.of(arguments));
     return List.copyOf(line);
   }
 
   /// Formats a command for the user to run.
-  String typed(String program, String... arguments) {
-    return typed(settings.identity(), program, arguments);
+  String displayCommand(String program, String... arguments) {
+    return displayCommand(settings.connectionOptions(), program, arguments);
   }
 
   /// Formats a command that needs more privileges than Lumeo's Ceph user has.
-  String typedByAdministrator(String program, String... arguments) {
-    var cluster = settings.identity();
+  String displayAdminCommand(String program, String... arguments) {
+    var cluster = settings.connectionOptions();
     cluster.keySet().retainAll(List.of("conf"));
-    return typed(cluster, program, arguments);
+    return displayCommand(cluster, program, arguments);
   }
 
-  private String typed(Map<String, String> identity, String program, String... arguments) {
+  private String displayCommand(Map<String, String> identity, String program, String... arguments) {
     var line = new ArrayList<String>();
     if (!settings.client().isEmpty()) {
       line.addAll(List.of("ssh", settings.client()));
@@ -103,20 +103,20 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   }
 
   /// Builds a command with JSON output.
-  static HostCommand query(List<String> line) {
+  static HostCommand jsonCommand(List<String> line) {
     return HostCommand.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
   }
 
-  Answer ask(List<String> line) throws StorageSystemException {
-    return ask(query(line));
+  CephJsonValue queryJson(List<String> line) throws StorageSystemException {
+    return queryJson(jsonCommand(line));
   }
 
-  Answer ask(HostCommand query) throws StorageSystemException {
-    return Answer.parse(query.program(), expectSuccess(query));
+  CephJsonValue queryJson(HostCommand query) throws StorageSystemException {
+    return CephJsonValue.parse(query.program(), expectSuccess(query));
   }
 
   /// Returns a client with these commands prefetched; see [CommandRunner#prefetch].
-  CephClient ahead(List<HostCommand> batch) throws StorageSystemException {
+  CephClient prefetch(List<HostCommand> batch) throws StorageSystemException {
     return call(() -> new CephClient(commands.prefetch(batch), settings));
   }
 
@@ -133,7 +133,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   /// Like [#expectSuccess], for a command that has already run.
   String output(HostCommand command, CommandResult result) throws StorageSystemException {
     if (!result.succeeded()) {
-      throw failed(command, result);
+      throw toFailure(command, result);
     }
     if (result.truncated()) {
       throw new CommandFailed(
@@ -143,7 +143,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     return result.stdout();
   }
 
-  StorageSystemException failed(HostCommand command, CommandResult result) {
+  StorageSystemException toFailure(HostCommand command, CommandResult result) {
     if (INTERRUPTED.contains(result.exitCode())) {
       return new CommandFailed(
           "%s on %s was interrupted by a signal; Ceph reported no error"
@@ -195,12 +195,12 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   }
 
   private interface Call<T> {
-    T make() throws HostCommandException, InterruptedException;
+    T execute() throws HostCommandException, InterruptedException;
   }
 
   private <T> T call(Call<T> call) throws StorageSystemException {
     try {
-      return call.make();
+      return call.execute();
     } catch (HostCommandException e) {
       var message = String.valueOf(e.getMessage());
       throw switch (e) {

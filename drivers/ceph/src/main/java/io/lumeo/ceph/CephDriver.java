@@ -14,7 +14,7 @@ import java.util.Map;
 
 /// The driver of `kind: ceph`: the RBD images of one cluster.
 public final class CephDriver implements StorageDriver {
-  private static final String USUAL_CONF = "/etc/ceph/ceph.conf";
+  private static final String DEFAULT_CONF = "/etc/ceph/ceph.conf";
 
   /// For the [java.util.ServiceLoader].
   public CephDriver() {}
@@ -40,7 +40,7 @@ public final class CephDriver implements StorageDriver {
 
   @Override
   public boolean isConfiguredLocally() {
-    return Files.exists(Path.of(USUAL_CONF));
+    return Files.exists(Path.of(DEFAULT_CONF));
   }
 
   /// Another host or file may refer to the same cluster, but only a query could show that. Listing
@@ -50,7 +50,7 @@ public final class CephDriver implements StorageDriver {
     try {
       return !options.containsKey("client")
           && Files.isSameFile(
-              Path.of(options.getOrDefault("conf", USUAL_CONF)), Path.of(USUAL_CONF));
+              Path.of(options.getOrDefault("conf", DEFAULT_CONF)), Path.of(DEFAULT_CONF));
     } catch (IOException | InvalidPathException _) {
       return false; // the error is reported when the system is opened
     }
@@ -77,7 +77,7 @@ public final class CephDriver implements StorageDriver {
         new CephClient(settings.commands(), settings),
         settings.inspector(host),
         state,
-        Machine.here(),
+        MachineIdentity.local(),
         clock);
   }
 
@@ -85,7 +85,7 @@ public final class CephDriver implements StorageDriver {
   ///
   /// @param inspector inspects volumes on that host
   /// @throws StorageSystemException if an option is invalid
-  public static StorageSystem on(
+  public static StorageSystem openOnHost(
       CommandRunner host,
       String name,
       Map<String, String> options,
@@ -98,7 +98,7 @@ public final class CephDriver implements StorageDriver {
         new CephClient(host, CephSettings.of(name, options)),
         inspector,
         state,
-        Machine.here(),
+        MachineIdentity.local(),
         clock);
   }
 }

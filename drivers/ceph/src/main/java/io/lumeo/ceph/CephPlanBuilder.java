@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Ceph's own trash does not accept snapshots, so Lumeo does not use it. Images that other tools
 /// moved there can be restored and removed.
-final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
+final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   private final CephClient client;
-  private final Witness witness;
-  private final Listing listing;
-  private final Sheet sheet;
+  private final ImageUsageProbe probe;
+  private final NamespaceListing listing;
+  private final SharedPlanState shared;
 
   /// Shared by all builders of a plan.
-  private static final class Sheet {
+  private static final class SharedPlanState {
     final String inspectorTag;
-    final List<Listing> listings;
+    final List<NamespaceListing> listings;
     final Map<String, CephPlanBuilder> byImage = new HashMap<>();
-    final List<Item> touched = new ArrayList<>();
+    final List<RbdVolume> touched = new ArrayList<>();
     int temporaryNames;
 
-    Sheet(String inspectorTag, List<Listing> listings) {
+    SharedPlanState(String inspectorTag, List<NamespaceListing> listings) {
       this.inspectorTag = inspectorTag;
       this.listings = listings;
     }
@@ -52,31 +52,31 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
 
   /// @param listings the affected namespaces, starting with the plan's own
   CephPlanBuilder(
-      PlanId id, CephClient client, Witness witness, String inspectorTag, List<Listing> listings) {
+      PlanId id, CephClient client, ImageUsageProbe probe, String inspectorTag, List<NamespaceListing> listings) {
     super(id);
     this.client = client;
-    this.witness = witness;
+    this.probe = probe;
     this.listing = listings.getFirst();
-    this.sheet = new Sheet(inspectorTag, listings);
+    this.shared = new SharedPlanState(inspectorTag, listings);
   }
 
   private CephPlanBuilder(CephPlanBuilder plan, String image) {
     super(plan);
     client = plan.client;
-    witness = plan.witness;
-    sheet = plan.sheet;
-    listing = sheet.listings.stream().filter(it -> it.has(image)).findFirst().orElse(plan.listing);
+    probe = plan.probe;
+    shared = plan.shared;
+    listing = shared.listings.stream().filter(it -> it.contains(image)).findFirst().orElse(plan.listing);
   }
 
   /// The builder of the same plan for the snapshots of an image, which may be in another namespace.
-  CephPlanBuilder at(String uuid) {
-    return sheet.byImage.computeIfAbsent(uuid, _ -> new CephPlanBuilder(this, uuid));
+  CephPlanBuilder forImage(String uuid) {
+    return shared.byImage.computeIfAbsent(uuid, _ -> new CephPlanBuilder(this, uuid));
   }
 
   @Override
   protected VolumeRef volume(String uuid) throws StorageSystemException {
-    var there = at(uuid).listing;
-    return there.ref(there.get(uuid));
+    var imageListing = forImage(uuid).listing;
+    return imageListing.ref(imageListing.get(uuid));
   }
 
   @Override
@@ -86,7 +86,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
 
   @Override
   protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
-    return listing.get(uuid).image().inCephsTrash();
+    return listing.get(uuid).image().inRbdTrash();
   }
 
   @Override
@@ -98,7 +98,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
               + " depend on it; remove it with rbd")
               .formatted(item.name()));
     }
-    witness.checkIdle(item);
+    probe.checkNotInUse(item);
   }
 
   @Override
@@ -110,32 +110,32 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     tags.removeAll(update.removedTags());
     tags.addAll(update.addedTags());
     if (item.isSnapshot()) {
-      tags.remove(Item.PROTECTED);
+      tags.remove(RbdVolume.PROTECTED);
     }
     var label =
-        new Label(
+        new RbdVolumeLabel(
             tags, old.uuid(), old.name() == null ? null : name, old.createdAt(), old.hidden());
     if (!label.equals(old)) {
       label(item, label);
     }
-    if (update.leavesTrash() && item.image().inCephsTrash()) {
+    if (update.leavesTrash() && item.image().inRbdTrash()) {
       step(
           update.title(),
-          Step.Action.RESTORE,
+          CephStep.Action.RESTORE,
           item,
           "",
           client.rbd("trash", "restore", "--image", name, spec(item.image().id())));
     } else if (update.renames() && old.name() == null) {
-      if (witness.mapping(item).isPresent()) {
-        witness.checkIdle(item); // its device would keep the old name
+      if (probe.mapping(item).isPresent()) {
+        probe.checkNotInUse(item); // its device would keep the old name
       }
       renameInCeph(item, name);
     }
-    boolean protect = update.tags().contains(Item.PROTECTED);
-    if (item.isSnapshot() && protect != item.tags().contains(Item.PROTECTED)) {
+    boolean protect = update.tags().contains(RbdVolume.PROTECTED);
+    if (item.isSnapshot() && protect != item.tags().contains(RbdVolume.PROTECTED)) {
       step(
           "change the protection of '%s'".formatted(item.name()),
-          Step.Action.PROTECT,
+          CephStep.Action.PROTECT,
           item,
           protect,
           client.rbd("snap", protect ? "protect" : "unprotect", item.spec()));
@@ -148,37 +148,37 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   protected CephPlanBuilder remove(String uuid) throws StorageSystemException {
     var item = touch(uuid);
     var image = item.image();
-    if (image.inCephsTrash()) {
-      removeBy(item, client.rbd("trash", "rm", "--no-progress", spec(image.id())));
+    if (image.inRbdTrash()) {
+      addRemoveStep(item, client.rbd("trash", "rm", "--no-progress", spec(image.id())));
     } else if (item.isSnapshot() || image.snapshots().isEmpty()) {
-      removeBy(item, removal(client, item.spec()));
+      addRemoveStep(item, removeCommand(client, item.spec()));
       var holder = listing.imageOf(item);
-      if (item.isSnapshot() && Listing.isHidden(holder) && image.snapshots().size() == 1) {
-        removeBy(holder, removal(client, holder.spec()));
+      if (item.isSnapshot() && NamespaceListing.isHidden(holder) && image.snapshots().size() == 1) {
+        addRemoveStep(holder, removeCommand(client, holder.spec()));
       }
     } else {
-      label(item, Label.hiding(uuid));
-      new SizePlans(this, witness).shrink(item, 0);
+      label(item, RbdVolumeLabel.forHiddenImage(uuid));
+      new RbdResizePlanner(this, probe).shrink(item, 0);
       renameInCeph(item, "lumeo-deleted-" + id().shortId());
       note("its snapshots are kept, under an empty image that only rbd shows");
     }
     return expect("'%s' is removed", item.name()).note("this cannot be undone");
   }
 
-  private void removeBy(Item item, List<String> arguments) {
-    step("permanently remove '%s'".formatted(item.name()), Step.Action.REMOVE, item, "", arguments);
+  private void addRemoveStep(RbdVolume item, List<String> arguments) {
+    step("permanently remove '%s'".formatted(item.name()), CephStep.Action.REMOVE, item, "", arguments);
   }
 
   CephClient client() {
     return client;
   }
 
-  /// See [Locks#inspectorTag].
+  /// See [NamespaceLockManager#inspectorTag].
   String inspectorTag() {
-    return sheet.inspectorTag;
+    return shared.inspectorTag;
   }
 
-  Listing listing() {
+  NamespaceListing listing() {
     return listing;
   }
 
@@ -186,32 +186,32 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     return listing.namespace().spec(path);
   }
 
-  Step.Target target(String path) {
-    return new Step.Target(listing.namespace().uuid(), path);
+  CephStep.Target target(String path) {
+    return new CephStep.Target(listing.namespace().uuid(), path);
   }
 
   // --- validation
 
   /// Records that the plan reads or changes a volume, and returns it.
-  Item touch(String uuid) throws StorageSystemException {
+  RbdVolume touch(String uuid) throws StorageSystemException {
     var item = listing.get(uuid);
     addVolume(uuid);
-    sheet.touched.add(item);
+    shared.touched.add(item);
     require("'%s' is %s", item.name(), uuid);
     return item;
   }
 
   /// Like [#touch], for a volume that Ceph's tools must find by name.
-  Item usable(String uuid) throws StorageSystemException {
+  RbdVolume requireUsable(String uuid) throws StorageSystemException {
     var item = touch(uuid);
-    if (item.image().inCephsTrash()) {
+    if (item.image().inRbdTrash()) {
       VolumeTags.checkNotInTrash(item.tags());
     }
     return item;
   }
 
   /// Like [#touch], for an image that will be written.
-  Item writable(String uuid) throws StorageSystemException {
+  RbdVolume requireWritable(String uuid) throws StorageSystemException {
     checkWritable(uuid);
     return touch(uuid);
   }
@@ -221,75 +221,75 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   /// Returns a name unique to this plan. An interrupted plan can thus find what it created, and no
   /// volume gets its final name before its label.
   String temporaryName() {
-    return "lumeo-new-" + id().shortId() + "-" + ++sheet.temporaryNames;
+    return "lumeo-new-" + id().shortId() + "-" + ++shared.temporaryNames;
   }
 
   /// The label of a new image or snapshot. Its uuid is the same whenever the plan is built again.
-  Label newLabel(NameAndTags naming) {
+  RbdVolumeLabel newLabel(NameAndTags naming) {
     var tags = new TreeSet<>(naming.tags());
-    tags.remove(Item.PROTECTED);
+    tags.remove(RbdVolume.PROTECTED);
     var key = id() + "/" + VolumeTags.originIn(tags).orElse("") + "@" + naming.storedName();
     var uuid = UUID.nameUUIDFromBytes(key.getBytes(UTF_8)).toString();
     addVolume(uuid);
-    return new Label(tags, uuid, null, id().timestamp(), false);
+    return new RbdVolumeLabel(tags, uuid, null, id().timestamp(), false);
   }
 
   // --- steps
 
   /// @param path a temporary path
-  void make(String title, String path, List<String> arguments) {
+  void addCreateStep(String title, String path, List<String> arguments) {
     step(
         title,
-        new Step(
-            Step.Action.MAKE,
+        new CephStep(
+            CephStep.Action.CREATE,
             List.of(target(path)),
             "",
             "",
             arguments,
-            removal(client, spec(path))));
+            removeCommand(client, spec(path))));
   }
 
-  /// Labels a volume created by [#make].
-  void labelNew(String path, String name, Label label) {
+  /// Labels a volume created by [#addCreateStep].
+  void labelNew(String path, String name, RbdVolumeLabel label) {
     var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(name),
-        new Step(
-            Step.Action.LABEL,
+        new CephStep(
+            CephStep.Action.LABEL,
             List.of(target(path)),
             "",
             text,
-            labels("setomapval", Step.NEW_KEY, text),
-            labels("rmomapkey", Step.NEW_KEY)));
+            omapCommand("setomapval", CephStep.NEW_KEY, text),
+            omapCommand("rmomapkey", CephStep.NEW_KEY)));
   }
 
-  /// Labels a volume created by [#make] and gives it its final name. An image is not rolled back
+  /// Labels a volume created by [#addCreateStep] and gives it its final name. An image is not rolled back
   /// after that, since a client may have written to it.
-  void publish(String path, String name, Label label) {
+  void publish(String path, String name, RbdVolumeLabel label) {
     labelNew(path, name, label);
     rename(path, "", "assign the name '%s'".formatted(name), name, path.contains("@"));
   }
 
-  void label(Item item, Label label) {
+  void label(RbdVolume item, RbdVolumeLabel label) {
     var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(item.name()),
-        new Step(
-            Step.Action.LABEL,
+        new CephStep(
+            CephStep.Action.LABEL,
             List.of(target(item.path())),
             item.key(),
             text,
-            labels("setomapval", item.key(), text),
-            labels("setomapval", item.key(), Json.writeString(item.label()))));
+            omapCommand("setomapval", item.key(), text),
+            omapCommand("setomapval", item.key(), Json.writeString(item.label()))));
   }
 
-  private List<String> labels(String verb, String... arguments) {
+  private List<String> omapCommand(String verb, String... arguments) {
     return client.rados(
         listing.namespace(),
-        Stream.concat(Stream.of(verb, Label.OBJECT), Stream.of(arguments)).toArray(String[]::new));
+        Stream.concat(Stream.of(verb, RbdVolumeLabel.OBJECT), Stream.of(arguments)).toArray(String[]::new));
   }
 
-  private void renameInCeph(Item item, String name) throws StorageSystemException {
+  private void renameInCeph(RbdVolume item, String name) throws StorageSystemException {
     var _ = item.spec();
     rename(item.path(), item.key(), "rename '%s' to '%s'".formatted(item.name(), name), name, true);
   }
@@ -298,33 +298,33 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     var to = path.substring(0, path.indexOf('@') + 1) + name;
     step(
         title,
-        new Step(
-            Step.Action.RENAME,
+        new CephStep(
+            CephStep.Action.RENAME,
             List.of(target(path)),
             key,
             to,
-            renaming(path, to),
-            isUndoable ? renaming(to, path) : List.of()));
+            renameCommand(path, to),
+            isUndoable ? renameCommand(to, path) : List.of()));
   }
 
-  private List<String> renaming(String from, String to) {
+  private List<String> renameCommand(String from, String to) {
     return from.contains("@")
         ? client.rbd("snap", "rename", spec(from), spec(to))
         : client.rbd("rename", spec(from), spec(to));
   }
 
   /// Ceph keeps a removed parent, hidden, until its last clone is removed.
-  static List<String> removal(CephClient client, String spec) {
+  static List<String> removeCommand(CephClient client, String spec) {
     return spec.contains("@")
         ? client.rbd("snap", "rm", "--no-progress", spec)
         : client.rbd("rm", "--no-progress", "--rbd-move-parent-to-trash-on-remove=true", spec);
   }
 
   /// Adds an irreversible step on an existing volume.
-  void step(String title, Step.Action action, Item item, Object value, List<String> arguments) {
+  void step(String title, CephStep.Action action, RbdVolume item, Object value, List<String> arguments) {
     step(
         title,
-        new Step(
+        new CephStep(
             action,
             List.of(target(item.path())),
             item.key(),
@@ -333,30 +333,30 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
             List.of()));
   }
 
-  void step(String title, Step step) {
+  void step(String title, CephStep step) {
     addStep(step, new Plan.Step(title, step.arguments(), step.undo()));
   }
 
   /// @throws OutOfSpace if the pool is full and a step would block
-  ExecutablePlan<Step> finish(String system, Change change, long sequence) throws OutOfSpace {
+  ExecutablePlan<CephStep> finish(String system, Change change, long sequence) throws OutOfSpace {
     var namespace = listing.namespace();
     if (!(change instanceof Change.ExtendPoolData)) {
-      checkRoom();
+      checkFreeSpace();
     }
     return build(system, change, namespace.uuid(), sequence);
   }
 
   /// Labels and names are stored in an image's own pool; only its data is in the data pool.
-  private void checkRoom() throws OutOfSpace {
+  private void checkFreeSpace() throws OutOfSpace {
     var actions =
-        steps().stream().map(Step::action).filter(it -> it != Step.Action.REMOVE).toList();
+        steps().stream().map(CephStep::action).filter(it -> it != CephStep.Action.REMOVE).toList();
     var written = new ArrayList<OsdMap.RadosPool>();
     if (!actions.isEmpty()) {
-      sheet.listings.forEach(it -> written.add(it.namespace().pool()));
+      shared.listings.forEach(it -> written.add(it.namespace().pool()));
     }
-    if (!Set.of(Step.Action.LABEL, Step.Action.RENAME, Step.Action.PROTECT, Step.Action.RESTORE)
+    if (!Set.of(CephStep.Action.LABEL, CephStep.Action.RENAME, CephStep.Action.PROTECT, CephStep.Action.RESTORE)
         .containsAll(actions)) {
-      sheet.touched.stream()
+      shared.touched.stream()
           .map(item -> item.image().dataPool())
           .filter(Objects::nonNull)
           .forEach(written::add);

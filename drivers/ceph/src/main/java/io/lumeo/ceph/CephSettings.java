@@ -25,7 +25,7 @@ record CephSettings(
   /// @throws InvalidArgument if an option is invalid; the message omits the value, which may be a
   ///     key
   static CephSettings of(String system, Map<String, String> options) throws InvalidArgument {
-    var forms =
+    var patterns =
         Map.of(
             "client",
             "\\w\\S*",
@@ -40,7 +40,7 @@ record CephSettings(
             "pools",
             "[^,/@]+(,[^,/@]+)*");
     for (var option : options.entrySet()) {
-      if (!option.getValue().matches(forms.getOrDefault(option.getKey(), ".*"))) {
+      if (!option.getValue().matches(patterns.getOrDefault(option.getKey(), ".*"))) {
         throw new InvalidArgument(
             "invalid option '%s' of %s: expected %s"
                 .formatted(
@@ -60,7 +60,7 @@ record CephSettings(
   }
 
   /// Whether a pool's images are listed. An erasure-coded pool can hold only image data.
-  boolean looksAfter(OsdMap.RadosPool pool) {
+  boolean manages(OsdMap.RadosPool pool) {
     return pool.isReplicated() && (pools.isEmpty() ? pool.isForRbd() : pools.contains(pool.name()));
   }
 
@@ -84,7 +84,7 @@ record CephSettings(
   }
 
   /// Returns the options that are set, under the names that Ceph and QEMU use.
-  SortedMap<String, String> identity() {
+  SortedMap<String, String> connectionOptions() {
     var given = new TreeMap<>(Map.of("conf", conf, "id", user, "keyring", keyring));
     given.values().removeIf(String::isEmpty);
     return given;

@@ -26,26 +26,26 @@ import java.util.stream.Stream;
 /// Runs the steps of one Ceph plan. Not thread-safe.
 ///
 /// Listing a namespace opens every image in it. A new plan, which was just revalidated, therefore
-/// relies on exit statuses and lists only after a failure. A resumed plan, or one whose [Lease] has
+/// relies on exit statuses and lists only after a failure. A resumed plan, or one whose [NamespaceLease] has
 /// expired, lists before every step.
-final class CephStepRunner implements PlanStepRunner<Step> {
+final class CephStepRunner implements PlanStepRunner<CephStep> {
   /// A little longer than the limit in the step itself.
-  private static final Duration AT_ONCE = Duration.ofMinutes(1);
+  private static final Duration GROUP_SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
 
   /// The maximum number of attempts to read a step's images under a fresh lease.
-  private static final int READINGS = 3;
+  private static final int MAX_READ_ATTEMPTS = 3;
 
   private final CephClient client;
-  private final CephReader reader;
-  private final Directory directory;
+  private final CephStateReader reader;
+  private final ImageLocationCache locations;
   private final OsdMap map;
-  private final ExecutablePlan<Step> draft;
-  private final List<Lease> leases;
+  private final ExecutablePlan<CephStep> draft;
+  private final List<NamespaceLease> leases;
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
 
   /// Keyed by namespace uuid.
-  private final Map<String, Listing> listings = new LinkedHashMap<>();
+  private final Map<String, NamespaceListing> listings = new LinkedHashMap<>();
 
   private boolean isStale;
 
@@ -53,16 +53,16 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   /// @param leases empty if the plan needs none
   CephStepRunner(
       CephClient client,
-      CephReader reader,
-      Directory directory,
+      CephStateReader reader,
+      ImageLocationCache locations,
       OsdMap map,
-      List<Listing> seen,
-      ExecutablePlan<Step> draft,
-      List<Lease> leases,
+      List<NamespaceListing> seen,
+      ExecutablePlan<CephStep> draft,
+      List<NamespaceLease> leases,
       boolean isResumed) {
     this.client = client;
     this.reader = reader;
-    this.directory = directory;
+    this.locations = locations;
     this.map = map;
     this.draft = draft;
     this.leases = leases;
@@ -74,20 +74,20 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   @Override
   public void refresh() throws StorageSystemException {
     for (var entry : listings.entrySet()) {
-      entry.setValue(directory.list(map, entry.getValue().namespace()));
+      entry.setValue(locations.list(map, entry.getValue().namespace()));
     }
   }
 
   /// Rereads a step's images until a read completes under fresh leases, since a [#refresh] may have
   /// outlasted them. No other Lumeo instance can then change them before the step starts.
-  private void confirm(Step step) throws StorageSystemException {
+  private void refreshUnderLease(CephStep step) throws StorageSystemException {
     var seen =
-        step.targets().stream().map(Step.Target::namespace).distinct().map(this::listing).toList();
-    var items = concerned(step);
-    for (int reading = 0; reading < READINGS; reading++) {
+        step.targets().stream().map(CephStep.Target::namespace).distinct().map(this::listing).toList();
+    var items = affectedItems(step);
+    for (int attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
       for (var listing : seen) {
         var own = items.stream().filter(it -> it.namespace().equals(listing.namespace())).toList();
-        listings.put(listing.namespace().uuid(), reader.readAgain(map, listing, own));
+        listings.put(listing.namespace().uuid(), reader.refresh(map, listing, own));
       }
       if (!renew()) {
         return;
@@ -98,24 +98,24 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   }
 
   /// Returns the existing items that a step creates or changes.
-  private List<Item> concerned(Step step) {
+  private List<RbdVolume> affectedItems(CephStep step) {
     if (!step.key().isEmpty()) {
       return find(step).stream().toList();
     }
-    var items = new ArrayList<Item>();
+    var items = new ArrayList<RbdVolume>();
     step.targets().forEach(it -> listing(it.namespace()).byPath(it.path()).ifPresent(items::add));
-    if (step.action() == Step.Action.RENAME) {
+    if (step.action() == CephStep.Action.RENAME) {
       published(step).ifPresent(items::add);
     }
     return items;
   }
 
   /// Returns the item with the step's new name, if this plan created it.
-  private Optional<Item> published(Step rename) {
+  private Optional<RbdVolume> published(CephStep rename) {
     var uuids =
         draft.steps().stream()
-            .filter(it -> it.action() == Step.Action.LABEL && it.targets().equals(rename.targets()))
-            .flatMap(it -> Label.of(it.value()).map(Label::uuid).stream())
+            .filter(it -> it.action() == CephStep.Action.LABEL && it.targets().equals(rename.targets()))
+            .flatMap(it -> RbdVolumeLabel.fromJson(it.value()).map(RbdVolumeLabel::uuid).stream())
             .toList();
     return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
   }
@@ -129,41 +129,41 @@ final class CephStepRunner implements PlanStepRunner<Step> {
     return wasOld;
   }
 
-  private Listing listing(String namespace) {
+  private NamespaceListing listing(String namespace) {
     return Objects.requireNonNull(listings.get(namespace));
   }
 
-  private Listing listing(Step step) {
+  private NamespaceListing listing(CephStep step) {
     return listing(step.namespace());
   }
 
   @Override
-  public boolean isRerunOnResume(Step step) {
-    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.REPEATABLE;
+  public boolean isRerunOnResume(CephStep step) {
+    return step.action() == CephStep.Action.ROLL_BACK || step.action() == CephStep.Action.REPEATABLE;
   }
 
   @Override
-  public boolean isReversible(Step step) {
+  public boolean isReversible(CephStep step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean mustComplete(Step step) {
-    return step.action() == Step.Action.ROLL_BACK
-        || step.action() == Step.Action.SHRINK
-        || isHalfRemoved(step);
+  public boolean mustComplete(CephStep step) {
+    return step.action() == CephStep.Action.ROLL_BACK
+        || step.action() == CephStep.Action.SHRINK
+        || isPartiallyRemoved(step);
   }
 
   /// An image whose removal was interrupted cannot be opened, only removed again.
-  private boolean isHalfRemoved(Step step) {
-    return step.action() == Step.Action.REMOVE && listing(step).unreadable().contains(step.path());
+  private boolean isPartiallyRemoved(CephStep step) {
+    return step.action() == CephStep.Action.REMOVE && listing(step).unreadable().contains(step.path());
   }
 
   @Override
-  public boolean isDone(Step step) {
+  public boolean isDone(CephStep step) {
     var item = find(step);
     return switch (step.action()) {
-      case MAKE -> item.isPresent();
+      case CREATE -> item.isPresent();
       case LABEL -> item.filter(it -> Json.writeString(it.label()).equals(step.value())).isPresent();
       case RENAME ->
           step.key().isEmpty()
@@ -173,23 +173,23 @@ final class CephStepRunner implements PlanStepRunner<Step> {
           item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
       case PROTECT ->
           item.filter(
-                  it -> it.tags().contains(Item.PROTECTED) == Boolean.parseBoolean(step.value()))
+                  it -> it.tags().contains(RbdVolume.PROTECTED) == Boolean.parseBoolean(step.value()))
               .isPresent();
-      case RESTORE -> item.filter(it -> !it.image().inCephsTrash()).isPresent();
-      case REMOVE -> item.isEmpty() && !listing(step).mayLack(step.path());
+      case RESTORE -> item.filter(it -> !it.image().inRbdTrash()).isPresent();
+      case REMOVE -> item.isEmpty() && !listing(step).mayBeUnlisted(step.path());
       // The consistency of a snapshot group can be verified only when it is taken.
-      case SNAPSHOT_AT_ONCE, ROLL_BACK, REPEATABLE -> false;
+      case GROUP_SNAPSHOT, ROLL_BACK, REPEATABLE -> false;
     };
   }
 
   @Override
-  public boolean hasVisibleEffect(Step step) {
-    return step.action() == Step.Action.SNAPSHOT_AT_ONCE
-        ? !concerned(step).isEmpty()
+  public boolean hasVisibleEffect(CephStep step) {
+    return step.action() == CephStep.Action.GROUP_SNAPSHOT
+        ? !affectedItems(step).isEmpty()
         : mustComplete(step) || isDone(step);
   }
 
-  private Optional<Item> find(Step step) {
+  private Optional<RbdVolume> find(CephStep step) {
     return step.key().isEmpty()
         ? listing(step).byPath(step.path())
         : listing(step).byKey(step.key());
@@ -206,25 +206,25 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   /// Commands use names, which may now refer to another image. The image may also be held or in
   /// use.
   @Override
-  public Optional<String> blockingReason(Step step) throws StorageSystemException {
+  public Optional<String> blockingReason(CephStep step) throws StorageSystemException {
     isStale |= renew();
     if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
     }
     refresh();
-    confirm(step);
+    refreshUnderLease(step);
     var item =
         find(step)
-            .filter(it -> step.action() == Step.Action.LABEL || it.path().equals(step.path()));
+            .filter(it -> step.action() == CephStep.Action.LABEL || it.path().equals(step.path()));
     if (item.isEmpty()) {
-      return isHalfRemoved(step)
+      return isPartiallyRemoved(step)
           ? Optional.empty()
           : Optional.of("'%s' was renamed or removed".formatted(step.path()));
     }
-    if (isOvertaken(step, item.get()) && !isSuperseded(step)) {
+    if (hasConflictingChange(step, item.get()) && !isSuperseded(step)) {
       return Optional.of("'%s' has changed since the plan was created".formatted(step.path()));
     }
-    if (step.action() == Step.Action.REMOVE && VolumeTags.isHeld(item.get().tags())) {
+    if (step.action() == CephStep.Action.REMOVE && VolumeTags.isHeld(item.get().tags())) {
       return Optional.of("'%s' now has a hold".formatted(step.path()));
     }
     if (mustComplete(step) && !reader.watchers(item.get()).isEmpty()) {
@@ -234,7 +234,7 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   }
 
   /// Whether another process changed state that the step overwrites or relies on.
-  private boolean isOvertaken(Step step, Item item) {
+  private boolean hasConflictingChange(CephStep step, RbdVolume item) {
     return switch (step.action()) {
       case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.writeString(item.label()));
       case SHRINK -> step.value().equals("0") && !item.label().hidden();
@@ -249,38 +249,38 @@ final class CephStepRunner implements PlanStepRunner<Step> {
 
   /// The last step of a copy hides the receiving image. If that image is already receiving the next
   /// copy, the first must not be rolled back.
-  private boolean isSuperseded(Step step) {
-    return step.action() == Step.Action.LABEL
-        && step.value().equals(Json.writeString(Label.hiding(null)))
-        && find(step).filter(it -> isOvertaken(step, it)).isPresent();
+  private boolean isSuperseded(CephStep step) {
+    return step.action() == CephStep.Action.LABEL
+        && step.value().equals(Json.writeString(RbdVolumeLabel.forHiddenImage(null)))
+        && find(step).filter(it -> hasConflictingChange(step, it)).isPresent();
   }
 
   @Override
-  public void run(Step step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+  public void run(CephStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
     if (isSuperseded(step)) {
       return;
     }
-    if (isResumed && step.action() == Step.Action.ROLL_BACK) {
-      keepWhatIsThere(step);
+    if (isResumed && step.action() == CephStep.Action.ROLL_BACK) {
+      takeSafetySnapshot(step);
     }
     var command = command(step, step.arguments());
-    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
-      command = command.withTimeout(AT_ONCE).withInput(snapshots(step));
+    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
+      command = command.withTimeout(GROUP_SNAPSHOT_TIMEOUT).withInput(snapshots(step));
     }
     var result = client.run(command);
     if (!result.succeeded()) {
-      throw new StepFailedException(client.failed(command, result));
+      throw new StepFailedException(client.toFailure(command, result));
     }
-    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
-      checkOneInstant(step);
-    } else if (step.action() == Step.Action.REMOVE && !step.key().isEmpty()) {
-      forget(listing(step), step.key());
+    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
+      verifyConsistent(step);
+    } else if (step.action() == CephStep.Action.REMOVE && !step.key().isEmpty()) {
+      removeLabel(listing(step), step.key());
     }
   }
 
   /// Returns an option and a spec per snapshot. The `rbd-nbd` hook must not refreeze a frozen file
   /// system.
-  private String snapshots(Step step) {
+  private String snapshots(CephStep step) {
     int frozen = Integer.parseInt(step.value());
     return IntStream.range(0, step.targets().size())
         .mapToObj(i ->
@@ -291,7 +291,7 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   }
 
   /// The rollback may have completed after Lumeo exited, and the image may have been used since.
-  private void keepWhatIsThere(Step step) throws StorageSystemException {
+  private void takeSafetySnapshot(CephStep step) throws StorageSystemException {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).shortId();
     if (listing(step).byPath(path).isEmpty()) {
       client.expectSuccess(
@@ -302,7 +302,7 @@ final class CephStepRunner implements PlanStepRunner<Step> {
             .formatted(spec(step, path)));
   }
 
-  private void checkOneInstant(Step step) throws StepFailedException, StorageSystemException {
+  private void verifyConsistent(CephStep step) throws StepFailedException, StorageSystemException {
     int last = step.targets().size() - 1;
     for (var target :
         step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
@@ -319,21 +319,21 @@ final class CephStepRunner implements PlanStepRunner<Step> {
   }
 
   /// Ids are never reused, so a leftover label is harmless. A full pool would block.
-  private void forget(Listing listing, String key) throws StorageSystemException {
+  private void removeLabel(NamespaceListing listing, String key) throws StorageSystemException {
     var namespace = listing.namespace();
     boolean isLabeled =
-        listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
+        listing.byKey(key).filter(item -> !item.label().equals(RbdVolumeLabel.NONE)).isPresent();
     if (isLabeled && !namespace.pool().isFull()) {
-      var _ = client.run(HostCommand.of(client.rados(namespace, "rmomapkey", Label.OBJECT, key)));
+      var _ = client.run(HostCommand.of(client.rados(namespace, "rmomapkey", RbdVolumeLabel.OBJECT, key)));
     }
   }
 
   /// Keeps created volumes that have since received a hold.
   @Override
-  public void rollBack(Step step) throws StorageSystemException {
-    confirm(step);
-    var free = concerned(step).stream().filter(it -> !VolumeTags.isHeld(it.tags())).toList();
-    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
+  public void rollBack(CephStep step) throws StorageSystemException {
+    refreshUnderLease(step);
+    var free = affectedItems(step).stream().filter(it -> !VolumeTags.isHeld(it.tags())).toList();
+    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
       for (var snapshot : free) {
         client.expectSuccess(
             HostCommand.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
@@ -343,37 +343,37 @@ final class CephStepRunner implements PlanStepRunner<Step> {
     }
   }
 
-  private HostCommand command(Step step, List<String> arguments) throws StorageSystemException {
+  private HostCommand command(CephStep step, List<String> arguments) throws StorageSystemException {
     var line = new ArrayList<>(arguments);
-    if (line.contains(Step.NEW_KEY)) {
-      line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step));
+    if (line.contains(CephStep.NEW_KEY)) {
+      line.set(line.indexOf(CephStep.NEW_KEY), keyOfNew(step));
     }
     return switch (step.action()) {
       case REMOVE, EXTEND, SHRINK, ROLL_BACK, REPEATABLE ->
-          HostCommand.of(line).withTimeout(CephClient.LONG);
+          HostCommand.of(line).withTimeout(CephClient.LONG_TIMEOUT);
       default -> HostCommand.of(line);
     };
   }
 
-  private String keyOfNew(Step step) throws StorageSystemException {
+  private String keyOfNew(CephStep step) throws StorageSystemException {
     var names = step.path().split("@", 2);
-    var id = client.ask(client.rbd("info", spec(step, names[0]))).at("id").text();
+    var id = client.queryJson(client.rbd("info", spec(step, names[0]))).at("id").text();
     if (names.length == 1) {
       return id;
     }
-    for (var row : client.ask(client.rbd("snap", "ls", spec(step, names[0]))).each()) {
+    for (var row : client.queryJson(client.rbd("snap", "ls", spec(step, names[0]))).elements()) {
       if (row.at("name").text().equals(names[1])) {
-        return id + "." + row.at("id").whole();
+        return id + "." + row.at("id").asLong();
       }
     }
-    throw Listing.gone(step.path(), listing(step).namespace().spec());
+    throw NamespaceListing.notFound(step.path(), listing(step).namespace().spec());
   }
 
-  private String spec(Step step, String path) {
+  private String spec(CephStep step, String path) {
     return listing(step).namespace().spec(path);
   }
 
-  private String spec(Step.Target target) {
+  private String spec(CephStep.Target target) {
     return listing(target.namespace()).namespace().spec(target.path());
   }
 

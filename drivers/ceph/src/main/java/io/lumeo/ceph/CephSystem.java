@@ -52,53 +52,53 @@ import org.jspecify.annotations.Nullable;
 final class CephSystem implements StorageSystem {
   /// The polling limit of [#usage] and [#basicInventory]. Starting `ceph` costs a third of a second of CPU
   /// time, and the manager's statistics are seconds old anyway.
-  private static final Duration FIGURES_LAST = Duration.ofSeconds(30);
+  private static final Duration STATS_TTL = Duration.ofSeconds(30);
 
   /// How long another host's inspection clone is left alone.
-  private static final Duration OTHERS_INSPECT = Duration.ofDays(1);
+  private static final Duration REMOTE_INSPECTION_GRACE = Duration.ofDays(1);
 
   private final String name;
   private final CephClient client;
-  private final CephReader reader;
-  private final Directory directory;
-  private final UnusedImages unused;
-  private final Diffs diffs;
-  private final Exports exports;
-  private final ServedClones clones;
-  private final PlanJournal<Step> journal;
-  private final Locks locks;
+  private final CephStateReader reader;
+  private final ImageLocationCache locations;
+  private final UnusedImageDetector unused;
+  private final RbdDiffCalculator diffs;
+  private final DiffStreamCache streams;
+  private final RbdCloneInspector clones;
+  private final PlanJournal<CephStep> journal;
+  private final NamespaceLockManager locks;
   private final InstantSource clock;
 
   /// The latest scan, used for previews.
-  private volatile @Nullable Look lastLook;
+  private volatile @Nullable CephInventory lastScan;
 
-  private volatile @Nullable Poll lastPoll;
+  private volatile @Nullable CachedStats lastPoll;
 
-  private volatile @Nullable Recent lastMap;
+  private volatile @Nullable CachedOsdMap lastMap;
 
-  private record Poll(Instant takenAt, OsdMap map, Figures figures) {}
+  private record CachedStats(Instant takenAt, OsdMap map, CephClusterStats stats) {}
 
-  private record Recent(Instant takenAt, OsdMap map) {}
+  private record CachedOsdMap(Instant takenAt, OsdMap map) {}
 
-  /// @param state the directory of journals, locks and [Facts]
+  /// @param state the directory of journals, locks and [ImageAttributeCache]
   CephSystem(
       String name,
       CephClient client,
       VolumeInspector host,
       Path state,
-      Machine machine,
+      MachineIdentity machine,
       InstantSource clock) {
     this.name = name;
     this.client = client;
-    this.reader = new CephReader(client, state.resolve("facts").resolve(name));
-    this.directory = new Directory(name, reader);
-    this.unused = new UnusedImages(reader);
-    this.diffs = new Diffs(client);
-    this.exports = new Exports(client);
-    this.clones = new ServedClones(client, reader, host);
-    this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), Step.class);
+    this.reader = new CephStateReader(client, state.resolve("facts").resolve(name));
+    this.locations = new ImageLocationCache(name, reader);
+    this.unused = new UnusedImageDetector(reader);
+    this.diffs = new RbdDiffCalculator(client);
+    this.streams = new DiffStreamCache(client);
+    this.clones = new RbdCloneInspector(client, reader, host);
+    this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), CephStep.class);
     var dir = state.resolve("locks").resolve(name);
-    this.locks = new Locks(name, client, new PoolLockManager(dir), dir, machine, clock);
+    this.locks = new NamespaceLockManager(name, client, new PoolLockManager(dir), dir, machine, clock);
     this.clock = clock;
   }
 
@@ -111,81 +111,81 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageSystemException {
-    return look(true).inventory(name, client);
+    return scan(true).inventory(name, client);
   }
 
   @Override
   public Inventory basicInventory() throws StorageSystemException {
-    return look(false).inventory(name, client);
+    return scan(false).inventory(name, client);
   }
 
-  private Look look(boolean withSizes) throws StorageSystemException {
+  private CephInventory scan(boolean withSizes) throws StorageSystemException {
     var now = clock.instant();
-    var map = newMap();
+    var map = refreshMap();
     var poll = lastPoll;
     // A new pool, a full pool or a quota change refreshes the statistics immediately.
     if (withSizes
         || poll == null
-        || isOld(poll.takenAt())
+        || isExpired(poll.takenAt())
         || !poll.map().pools().equals(map.pools())) {
-      poll = new Poll(now, map, reader.figures());
+      poll = new CachedStats(now, map, reader.stats());
       lastPoll = poll;
     }
-    var look = Look.take(client, reader, directory, now, map, poll.figures(), withSizes);
-    lastLook = look;
-    return look;
+    var scan = CephInventory.read(client, reader, locations, now, map, poll.stats(), withSizes);
+    lastScan = scan;
+    return scan;
   }
 
-  private Look anyLook() throws StorageSystemException {
-    var look = lastLook;
-    return look == null ? look(false) : look;
+  private CephInventory cachedScan() throws StorageSystemException {
+    var scan = lastScan;
+    return scan == null ? scan(false) : scan;
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
-    var look = look(true);
-    var inventory = look.inventory(name, client);
+    var scan = scan(true);
+    var inventory = scan.inventory(name, client);
     var diagnosis =
-        new Diagnosis(client, look, advisors.apply(inventory), new ProblemCollector(inventory));
-    return diagnosis.of(client.ask(client.ceph("versions")), unused.in(look));
+        new CephHealthChecker(client, scan, advisors.apply(inventory), new ProblemCollector(inventory));
+    return diagnosis.diagnose(client.queryJson(client.ceph("versions")), unused.find(scan));
   }
 
   /// Samples pools only.
   @Override
   public List<UsageSample> usage() throws StorageSystemException {
-    var namespaces = anyLook().pools();
+    var namespaces = cachedScan().pools();
     var poll = poll();
     return namespaces.stream()
-        .flatMap(known -> known.in(poll.map()).stream())
+        .flatMap(known -> known.resolveIn(poll.map()).stream())
         .map(it ->
             new UsageSample(
-                it.uuid(), poll.figures().usage(it.pool()), null, poll.figures().health(it.pool())))
+                it.uuid(), poll.stats().usage(it.pool()), null, poll.stats().health(it.pool())))
         .toList();
   }
 
-  private Poll poll() throws StorageSystemException {
+  private CachedStats poll() throws StorageSystemException {
     var poll = lastPoll;
     var now = clock.instant();
-    if (poll == null || isOld(poll.takenAt())) {
-      poll = new Poll(now, newMap(), reader.figures());
+    if (poll == null || isExpired(poll.takenAt())) {
+      poll = new CachedStats(now, refreshMap(), reader.stats());
       lastPoll = poll;
     }
     return poll;
   }
 
   /// Reads the current state of a volume.
-  private Item item(String uuid) throws StorageSystemException {
-    return directory.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
+  private RbdVolume item(String uuid) throws StorageSystemException {
+    return locations.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
   }
 
   private OsdMap recentMap() throws StorageSystemException {
     var recent = lastMap;
-    return recent == null || isOld(recent.takenAt()) ? newMap() : recent.map();
+    return recent == null || isExpired(recent.takenAt()) ? refreshMap() : recent.map();
   }
 
-  private OsdMap newMap() throws StorageSystemException {
+  private OsdMap refreshMap() throws StorageSystemException {
     var map = reader.osdMap();
-    lastMap = new Recent(clock.instant(), map);
+    lastMap = new CachedOsdMap(clock.instant(), map);
     return map;
   }
 
@@ -195,22 +195,22 @@ final class CephSystem implements StorageSystem {
     boolean matters =
         change instanceof Change.ExtendPoolData
             || map.pools().stream().anyMatch(OsdMap.RadosPool::isFull);
-    return matters ? newMap() : map;
+    return matters ? refreshMap() : map;
   }
 
-  private boolean isOld(Instant takenAt) {
-    return Duration.between(takenAt, clock.instant()).abs().compareTo(FIGURES_LAST) >= 0;
+  private boolean isExpired(Instant takenAt) {
+    return Duration.between(takenAt, clock.instant()).abs().compareTo(STATS_TTL) >= 0;
   }
 
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
     var map = recentMap();
     var fields = new LinkedHashMap<String, @Nullable Object>();
-    var listing = directory.read(map, List.of(uuid)).getFirst();
+    var listing = locations.read(map, List.of(uuid)).getFirst();
     var pool = listing.namespace().pool();
     if (listing.namespace().uuid().equals(uuid)) {
       fields.put("replicas", pool.replicas());
-      fields.put("minReplicas", pool.fewestReplicas());
+      fields.put("minReplicas", pool.minReplicas());
       fields.put("quotaBytes", pool.quotaBytes() == 0 ? null : pool.quotaBytes());
       fields.put("quotaObjects", pool.quotaObjects() == 0 ? null : pool.quotaObjects());
       fields.put("nearFullPercent", Math.round(map.nearFullRatio() * 100));
@@ -223,10 +223,10 @@ final class CephSystem implements StorageSystem {
     if (item.image().dataPool() != null) {
       fields.put("dataPool", item.image().dataPool().name());
     }
-    if (!item.image().inCephsTrash() && item.isAddressable()) {
+    if (!item.image().inRbdTrash() && item.isAddressable()) {
       fields.put("features", reader.info(item).at("features").value());
       if (item.isSnapshot()) {
-        fields.put("protected", item.tags().contains(Item.PROTECTED));
+        fields.put("protected", item.tags().contains(RbdVolume.PROTECTED));
       } else {
         fields.put("watchers", reader.watchers(item));
       }
@@ -237,7 +237,7 @@ final class CephSystem implements StorageSystem {
   /// A client that has not written yet holds no lock, and only watches the image.
   @Override
   public boolean isInUse(String volume) throws StorageSystemException {
-    return witness().user(item(volume)).isPresent();
+    return probe().user(item(volume)).isPresent();
   }
 
   // --- space
@@ -245,15 +245,15 @@ final class CephSystem implements StorageSystem {
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return spaces(
-        directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
+        locations.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
   }
 
   /// Measures the images that have a matching snapshot.
-  private List<SnapshotSpace> spaces(Listing listing, Predicate<Item> wanted, ProgressMonitor progress)
+  private List<SnapshotSpace> spaces(NamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
       throws StorageSystemException {
     var images =
         listing.all().stream()
-            .filter(Item::isSnapshot)
+            .filter(RbdVolume::isSnapshot)
             .filter(wanted)
             .map(listing::imageOf)
             .distinct()
@@ -264,7 +264,7 @@ final class CephSystem implements StorageSystem {
       progress.report("count", i, images.size());
       if (listing.all().stream()
           .filter(it -> it.image().id().equals(image.key()))
-          .allMatch(Item::isAddressable)) {
+          .allMatch(RbdVolume::isAddressable)) {
         spaces.addAll(diffs.spaces(listing, image, progress));
       }
     }
@@ -275,19 +275,19 @@ final class CephSystem implements StorageSystem {
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
     var map = recentMap();
-    if (volumes.stream().anyMatch(uuid -> directory.namespaceOf(map, uuid).isEmpty())) {
-      look(false);
+    if (volumes.stream().anyMatch(uuid -> locations.namespaceOf(map, uuid).isEmpty())) {
+      scan(false);
     }
     var bytes = new HashMap<String, Long>();
     for (var namespace :
         volumes.stream()
-            .flatMap(it -> directory.namespaceOf(map, it).stream())
+            .flatMap(it -> locations.namespaceOf(map, it).stream())
             .distinct()
             .toList()) {
-      var listing = directory.list(map, namespace);
+      var listing = locations.list(map, namespace);
       spaces(listing, it -> volumes.contains(it.uuid()), progress)
           .forEach(it -> bytes.put(it.snapshot(), it.uniqueBytes()));
-      var written = reader.written(namespace, _ -> {});
+      var written = reader.writtenBytes(namespace, _ -> {});
       listing.volumes().stream()
           .filter(item -> !item.isSnapshot() && written.containsKey(item.key()))
           .forEach(image -> bytes.put(image.uuid(), written.get(image.key())));
@@ -301,11 +301,11 @@ final class CephSystem implements StorageSystem {
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
     var listings =
-        directory.read(recentMap(), base == null ? List.of(snapshot) : List.of(snapshot, base));
+        locations.read(recentMap(), base == null ? List.of(snapshot) : List.of(snapshot, base));
     var newer = listings.getFirst().get(snapshot);
     var older = base == null ? null : listings.getLast().get(base);
     var delta = diffs.delta(newer, older);
-    exports.remember(newer, Diffs.range(newer, older), delta);
+    streams.recordDelta(newer, RbdDiffCalculator.range(newer, older), delta);
     return delta;
   }
 
@@ -321,7 +321,7 @@ final class CephSystem implements StorageSystem {
       throws StorageSystemException {
     var item = item(volume);
     BlockDeviceRangeChannel.checkAccess(item.name(), item.tags(), writable);
-    return new ImageParts(client, exports, item, parts, writable);
+    return new RbdExtentChannel(client, streams, item, parts, writable);
   }
 
   @Override
@@ -333,7 +333,7 @@ final class CephSystem implements StorageSystem {
     return new CloneBasedInspector(
         this,
         (inspection, clone, request, progress) ->
-            clones.lookInto(inspection, item(clone.uuid()), request, progress),
+            clones.inspectClone(inspection, item(clone.uuid()), request, progress),
         clones::removeLeftover,
         locks.local(),
         this::newPlanId);
@@ -347,49 +347,49 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageSystemException {
-    return draftAnew(change, newPlanId(), mapFor(change)).draft().plan();
+    return planFromCurrentState(change, newPlanId(), mapFor(change)).draft().plan();
   }
 
-  private record Drafted(List<Listing> listings, ExecutablePlan<Step> draft) {}
+  private record PlanningResult(List<NamespaceListing> listings, ExecutablePlan<CephStep> draft) {}
 
-  private Drafted draftAnew(Change change, PlanId id, OsdMap map) throws StorageSystemException {
-    var subjects = Planner.subjects(change);
-    var listings = directory.read(map, subjects);
-    var witness = witness();
+  private PlanningResult planFromCurrentState(Change change, PlanId id, OsdMap map) throws StorageSystemException {
+    var subjects = CephPlanner.subjects(change);
+    var listings = locations.read(map, subjects);
+    var probe = probe();
     try {
-      return new Drafted(listings, draft(change, id, map, listings, witness));
+      return new PlanningResult(listings, draft(change, id, map, listings, probe));
     } catch (AlreadyExists _) {
       // The name may have been freed since the last listing.
-      listings = directory.list(map, subjects);
-      return new Drafted(listings, draft(change, id, map, listings, witness));
+      listings = locations.list(map, subjects);
+      return new PlanningResult(listings, draft(change, id, map, listings, probe));
     }
   }
 
   @Override
   public Plan preview(Change change) throws StorageSystemException {
-    var look = lastLook;
-    if (look == null) {
+    var scan = lastScan;
+    if (scan == null) {
       return StorageSystem.super.preview(change);
     }
-    var listings = new LinkedHashMap<Namespace, Listing>();
-    for (var subject : Planner.subjects(change)) {
-      var listing = look.listingOf(subject).orElseThrow(() -> Listing.gone(subject, name));
+    var listings = new LinkedHashMap<RbdNamespace, NamespaceListing>();
+    for (var subject : CephPlanner.subjects(change)) {
+      var listing = scan.listingOf(subject).orElseThrow(() -> NamespaceListing.notFound(subject, name));
       listings.put(listing.namespace(), listing);
     }
-    var witness = new Witness(null, look.mappings());
-    return draft(change, newPlanId(), look.map(), List.copyOf(listings.values()), witness).plan();
+    var probe = new ImageUsageProbe(null, scan.mappings());
+    return draft(change, newPlanId(), scan.map(), List.copyOf(listings.values()), probe).plan();
   }
 
-  private Witness witness() throws StorageSystemException {
-    return new Witness(reader, Mapping.read(client, recentMap().fsid()));
+  private ImageUsageProbe probe() throws StorageSystemException {
+    return new ImageUsageProbe(reader, RbdDeviceMapping.read(client, recentMap().fsid()));
   }
 
-  private ExecutablePlan<Step> draft(
-      Change change, PlanId id, OsdMap map, List<Listing> listings, Witness witness)
+  private ExecutablePlan<CephStep> draft(
+      Change change, PlanId id, OsdMap map, List<NamespaceListing> listings, ImageUsageProbe probe)
       throws StorageSystemException {
-    var drafting = new CephPlanBuilder(id, client, witness, locks.inspectorTag(), listings);
-    new Planner(drafting, witness).plan(change);
-    return drafting.finish(name, change, map.epoch());
+    var builder = new CephPlanBuilder(id, client, probe, locks.inspectorTag(), listings);
+    new CephPlanner(builder, probe).plan(change);
+    return builder.finish(name, change, map.epoch());
   }
 
   /// Replans, and applies the plan only if it is unchanged. Changes to other images, which are
@@ -404,16 +404,16 @@ final class CephSystem implements StorageSystem {
     if (plan.isEmpty()) {
       return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    return locks.holding(
-        directory.namespaces(mapFor(plan.change()), Planner.subjects(plan.change())),
-        Locks.needsLease(plan.change()),
+    return locks.withLocks(
+        locations.namespaces(mapFor(plan.change()), CephPlanner.subjects(plan.change())),
+        NamespaceLockManager.needsLease(plan.change()),
         leases -> run(plan, recentMap(), leases, progress));
   }
 
-  private PlanOutcome run(Plan plan, OsdMap map, List<Lease> leases, ProgressMonitor progress)
+  private PlanOutcome run(Plan plan, OsdMap map, List<NamespaceLease> leases, ProgressMonitor progress)
       throws StorageSystemException {
-    var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
-    var draft = again.draft();
+    var replanned = planFromCurrentState(plan.change(), new PlanId(plan.id()), map);
+    var draft = replanned.draft();
     plan.checkSameAs(draft.plan());
     // The next copy must not count on the space that this one used.
     if (plan.change() instanceof Change.ExtendPoolData
@@ -422,9 +422,9 @@ final class CephSystem implements StorageSystem {
     }
     var entry = PlanJournalEntry.begin(new ExecutablePlan<>(plan, draft.volumes(), draft.steps()), clock.instant());
     var runner =
-        new CephStepRunner(client, reader, directory, map, again.listings(), draft, leases, false);
+        new CephStepRunner(client, reader, locations, map, replanned.listings(), draft, leases, false);
     var outcome = new PlanExecutor<>(runner, journal, progress, entry).run();
-    directory.follow(draft.steps());
+    locations.applySteps(draft.steps());
     return outcome;
   }
 
@@ -437,10 +437,10 @@ final class CephSystem implements StorageSystem {
   @Override
   public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     var all = new ArrayList<UnfinishedPlan>();
-    for (var half : journal.unfinished()) {
-      try (var idle = locks.local().tryAcquire(half.plan().pool(), name).orElse(null)) {
+    for (var interrupted : journal.unfinished()) {
+      try (var idle = locks.local().tryAcquire(interrupted.plan().pool(), name).orElse(null)) {
         if (idle != null) {
-          journal.unfinished(half.plan().id()).ifPresent(all::add);
+          journal.unfinished(interrupted.plan().id()).ifPresent(all::add);
         }
       }
     }
@@ -459,10 +459,10 @@ final class CephSystem implements StorageSystem {
   }
 
   private boolean mayBeLeftOver(Volume clone) {
-    var made = clone.createdAt();
+    var createdAt = clone.createdAt();
     return clone.tags().contains(VolumeTags.VERIFY)
         && (clone.tags().contains(locks.inspectorTag())
-            || (made != null && made.plus(OTHERS_INSPECT).isBefore(clock.instant())));
+            || (createdAt != null && createdAt.plus(REMOTE_INSPECTION_GRACE).isBefore(clock.instant())));
   }
 
   @Override
@@ -478,27 +478,27 @@ final class CephSystem implements StorageSystem {
     return resume(plan, progress, PlanExecutor::undo);
   }
 
-  private interface Ending {
-    PlanOutcome of(PlanExecutor<Step> execution) throws StorageSystemException;
+  private interface ResumeAction {
+    PlanOutcome run(PlanExecutor<CephStep> execution) throws StorageSystemException;
   }
 
-  private PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress, Ending ending)
+  private PlanOutcome resume(UnfinishedPlan interrupted, ProgressMonitor progress, ResumeAction action)
       throws StorageSystemException {
-    var plan = half.plan();
+    var plan = interrupted.plan();
     var begun = journal.loadForResume(plan.id());
     if (begun.isEmpty()) {
       return PlanOutcome.alreadyFinished(plan.id());
     }
-    var map = newMap();
+    var map = refreshMap();
     var uuids =
         Stream.concat(
                 Stream.of(plan.pool()),
                 begun.get().draft().steps().stream()
                     .flatMap(step -> step.targets().stream())
-                    .map(Step.Target::namespace))
+                    .map(CephStep.Target::namespace))
             .toList();
-    return locks.holding(
-        directory.namespaces(map, uuids),
+    return locks.withLocks(
+        locations.namespaces(map, uuids),
         true,
         leases -> {
           var entry = journal.loadForResume(plan.id());
@@ -509,13 +509,13 @@ final class CephSystem implements StorageSystem {
               new CephStepRunner(
                   client,
                   reader,
-                  directory,
+                  locations,
                   map,
-                  directory.list(map, uuids),
+                  locations.list(map, uuids),
                   entry.get().draft(),
                   leases,
                   true);
-          return ending.of(new PlanExecutor<>(runner, journal, progress, entry.get()));
+          return action.run(new PlanExecutor<>(runner, journal, progress, entry.get()));
         });
   }
 }

@@ -26,7 +26,7 @@ record OsdMap(
   ///
   /// @param isForRbd whether the `rbd` application is enabled
   /// @param replicas the number of replicas or erasure-coded fragments
-  /// @param fewestReplicas the minimum for serving I/O
+  /// @param minReplicas the minimum for serving I/O
   /// @param quotaBytes 0 for none
   record RadosPool(
       long id,
@@ -34,7 +34,7 @@ record OsdMap(
       boolean isForRbd,
       boolean isReplicated,
       int replicas,
-      int fewestReplicas,
+      int minReplicas,
       long quotaBytes,
       long quotaObjects,
       Set<String> flags) {
@@ -44,27 +44,27 @@ record OsdMap(
     }
   }
 
-  static OsdMap of(Answer dump) throws StorageSystemException {
+  static OsdMap parse(CephJsonValue dump) throws StorageSystemException {
     var pools = new ArrayList<RadosPool>();
-    for (var pool : dump.at("pools").each()) {
+    for (var pool : dump.at("pools").elements()) {
       pools.add(
           new RadosPool(
-              pool.at("pool").whole(),
+              pool.at("pool").asLong(),
               pool.at("pool_name").text(),
-              pool.at("application_metadata").names().contains("rbd"),
-              pool.at("type").whole() == REPLICATED,
-              (int) pool.at("size").whole(),
-              (int) pool.at("min_size").whole(),
-              pool.at("quota_max_bytes").whole(),
-              pool.at("quota_max_objects").whole(),
-              words(pool.at("flags_names"))));
+              pool.at("application_metadata").fieldNames().contains("rbd"),
+              pool.at("type").asLong() == REPLICATED,
+              (int) pool.at("size").asLong(),
+              (int) pool.at("min_size").asLong(),
+              pool.at("quota_max_bytes").asLong(),
+              pool.at("quota_max_objects").asLong(),
+              parseFlags(pool.at("flags_names"))));
     }
     return new OsdMap(
         dump.at("fsid").text(),
-        dump.at("epoch").whole(),
-        words(dump.at("flags")),
-        dump.at("nearfull_ratio").fraction(),
-        dump.at("full_ratio").fraction(),
+        dump.at("epoch").asLong(),
+        parseFlags(dump.at("flags")),
+        dump.at("nearfull_ratio").asDouble(),
+        dump.at("full_ratio").asDouble(),
         pools);
   }
 
@@ -77,8 +77,8 @@ record OsdMap(
   }
 
   /// A pool's default namespace, which stands for all of it.
-  Namespace whole(RadosPool pool) {
-    return new Namespace(fsid, pool, "");
+  RbdNamespace defaultNamespace(RadosPool pool) {
+    return new RbdNamespace(fsid, pool, "");
   }
 
   /// Whether another pool may hold the data of that one's images.
@@ -86,7 +86,7 @@ record OsdMap(
     return pools.stream().anyMatch(pool -> pool.isForRbd() && pool.id() != own.id());
   }
 
-  private static Set<String> words(Answer list) throws StorageSystemException {
+  private static Set<String> parseFlags(CephJsonValue list) throws StorageSystemException {
     return new TreeSet<>(List.of(list.text().split(",", -1)));
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.MIB;
-import static io.lumeo.ceph.Client.SIZE;
-import static io.lumeo.ceph.Client.snapshotOf;
-import static io.lumeo.ceph.Client.tags;
+import static io.lumeo.ceph.CephTestClient.MIB;
+import static io.lumeo.ceph.CephTestClient.SIZE;
+import static io.lumeo.ceph.CephTestClient.snapshotOf;
+import static io.lumeo.ceph.CephTestClient.tags;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -54,19 +54,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CephPlansTest {
   private static final Duration DAY = Duration.ofDays(1);
 
-  private MemoryCeph host;
+  private InMemoryCeph host;
   private Instant now = Instant.parse("2026-03-01T00:00:00Z");
   private Path state;
-  private Client ceph;
+  private CephTestClient ceph;
   private String pool;
   private String db;
   private String monday;
 
   @BeforeEach
   void begin(@TempDir Path directory) throws StorageSystemException {
-    host = new MemoryCeph();
+    host = new InMemoryCeph();
     state = directory;
-    ceph = Client.of(host, Map.of(), directory, () -> now);
+    ceph = CephTestClient.of(host, Map.of(), directory, () -> now);
     pool = ceph.pool("rbd");
     db = ceph.create(pool, "db");
     ceph.write("rbd/db", 0, 4096, 1);
@@ -74,10 +74,10 @@ class CephPlansTest {
     ceph.write("rbd/db", 0, 4096, 2);
   }
 
-  private void expectRefused(Change change, Class<? extends StorageSystemException> type, String words) {
+  private void expectRefused(Change change, Class<? extends StorageSystemException> type, String message) {
     assertThatThrownBy(() -> ceph.system().plan(change))
         .isInstanceOf(type)
-        .hasMessageContaining(words);
+        .hasMessageContaining(message);
   }
 
   private static Change.BeginCopy copyInto(String pool, String name, @Nullable String base) {
@@ -86,7 +86,7 @@ class CephPlansTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageSystemException {
+  void rejectsInvalidChangesBeforeRunning() throws StorageSystemException {
     var other = ceph.create(pool, "other");
     expectRefused(
         new Change.CreateVolume(pool, "db", SIZE, tags()), AlreadyExists.class, "already");
@@ -124,7 +124,7 @@ class CephPlansTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsNoStep() throws StorageSystemException {
+  void aNoOpHasNoSteps() throws StorageSystemException {
     for (var change :
         List.of(
             new Change.Rename(db, "db"),
@@ -164,7 +164,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aPlanHoldsOnlyForWhatItSaw() throws StorageSystemException {
+  void rejectsAStalePlan() throws StorageSystemException {
     var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
@@ -271,20 +271,20 @@ class CephPlansTest {
         line -> {
           if (line.contains("create") || line.contains("diff")) {
             Stream.of(specs)
-                .forEach(spec -> host.image(spec).blocks.put(0L, new byte[MemoryCeph.BLOCK]));
+                .forEach(spec -> host.image(spec).blocks.put(0L, new byte[InMemoryCeph.BLOCK]));
           }
         };
   }
 
   @Test
-  void ofImagesAtOneInstantTheMountedAreFrozenAndOneMayBeWritten() throws StorageSystemException {
+  void aGroupSnapshotFreezesMountsAndAllowsOneWriter() throws StorageSystemException {
     var change = snapshotsOf(db, ceph.create(pool, "idle"), ceph.create(pool, "local"));
     host.image("rbd/db").watched = true;
     host.mounted.put("local", "ext4");
     writeAfterEachSnapshot("rbd/db");
 
     assertThat(ceph.system().plan(change).steps().getFirst().arguments())
-        .containsSequence(Scripts.frozen("/mnt/local"));
+        .containsSequence(ShellWrappers.whileFrozen("/mnt/local"));
     assertThat(ceph.apply(change).result()).isEqualTo(PlanOutcome.Result.DONE);
     assertThat(host.ran)
         .filteredOn(it -> it.arguments().contains("frozen"))
@@ -296,7 +296,7 @@ class CephPlansTest {
   }
 
   @Test
-  void theHostThawsByItselfWhenCephWaits(@TempDir Path programs) throws Exception {
+  void theHostThawsIfCephBlocks(@TempDir Path programs) throws Exception {
     var change = snapshotsOf(db, ceph.create(pool, "log"));
     host.mounted.put("db", "ext4");
     var line = new ArrayList<>(ceph.system().plan(change).steps().getFirst().arguments());
@@ -316,7 +316,7 @@ class CephPlansTest {
   }
 
   @Test
-  void snapshotsThatAreNotOfOneInstantAreTakenBack() throws StorageSystemException {
+  void inconsistentSnapshotsAreRolledBack() throws StorageSystemException {
     var change = snapshotsOf(db, imageOfAnotherPool());
     writeAfterEachSnapshot("rbd/db", "ssd/log");
 
@@ -336,7 +336,7 @@ class CephPlansTest {
   // --- interrupted plans
 
   /// As if the process had been killed.
-  private static final class Died extends Error {
+  private static final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;
   }
 
@@ -346,10 +346,10 @@ class CephPlansTest {
       case "clone" -> new Change.CreateClone(db, "new", true, tags());
       case "snapshots" -> snapshotsOf(db, imageOfAnotherPool());
       case "trash" -> new Change.Trash(monday, DAY);
-      case "protect" -> new Change.SetTags(monday, tags("a", Item.PROTECTED), tags());
+      case "protect" -> new Change.SetTags(monday, tags("a", RbdVolume.PROTECTED), tags());
       case "delete" -> new Change.Delete(db);
       case "roll back" -> new Change.RollBack(db, monday, true, "safety");
-      default -> new Change.CompleteCopy(ceph.make(copyInto(pool, "copy", null), pool));
+      default -> new Change.CompleteCopy(ceph.createFrom(copyInto(pool, "copy", null), pool));
     };
   }
 
@@ -364,20 +364,20 @@ class CephPlansTest {
   }
 
   /// Interrupts the plan before the `command`th command after its journal entry.
-  private boolean isCut(Change change, int command) throws StorageSystemException {
+  private boolean isInterrupted(Change change, int command) throws StorageSystemException {
     var plan = ceph.system().plan(change);
     var left = new AtomicInteger(command);
     host.before =
         _ -> {
           if (Files.exists(state.resolve("plans/ceph/" + plan.id() + ".json"))
               && left.getAndDecrement() == 0) {
-            throw new Died();
+            throw new SimulatedCrash();
           }
         };
     try {
       ceph.system().apply(plan, ProgressMonitor.none());
       return false;
-    } catch (Died _) {
+    } catch (SimulatedCrash _) {
       return true;
     }
   }
@@ -394,7 +394,7 @@ class CephPlansTest {
         "roll back",
         "complete"
       })
-  void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageSystemException {
+  void anInterruptedPlanIsAtomic(String kind) throws StorageSystemException {
     var directory = state;
     var whole = change(kind);
     var before = seen();
@@ -402,7 +402,7 @@ class CephPlansTest {
     var after = seen();
     for (int command = 0; ; command++) {
       begin(directory.resolve("cut-" + command));
-      if (!isCut(change(kind), command)) {
+      if (!isInterrupted(change(kind), command)) {
         assertThat(command).isPositive();
         return;
       }
@@ -417,7 +417,7 @@ class CephPlansTest {
 
   @Test
   void aRollbackThatIsFinishedLateKeepsWhatWasWrittenSince() throws StorageSystemException {
-    assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
+    assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
     var cut = ceph.system().unfinishedPlans().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
@@ -433,8 +433,8 @@ class CephPlansTest {
   }
 
   @Test
-  void aShrinkThatWasBegunIsEnded() throws StorageSystemException {
-    assertThat(isCut(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
+  void aStartedShrinkIsFinished() throws StorageSystemException {
+    assertThat(isInterrupted(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
     var cut = ceph.system().unfinishedPlans().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
@@ -449,7 +449,7 @@ class CephPlansTest {
 
   @Test
   void anImageThatCannotBeOpenedIsNotGone() throws StorageSystemException {
-    assertThat(isCut(new Change.Delete(ceph.create(pool, "half")), 0)).isTrue();
+    assertThat(isInterrupted(new Change.Delete(ceph.create(pool, "half")), 0)).isTrue();
     host.unreadable = "half";
     assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
@@ -464,7 +464,7 @@ class CephPlansTest {
 
   @Test
   void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageSystemException {
-    assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
+    assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
 
@@ -478,7 +478,7 @@ class CephPlansTest {
   void anUndoLeavesASnapshotThatIs(String whose) throws StorageSystemException {
     // Two snapshots, a comparison, then for each its key (two), its label and its name.
     var change = snapshotsOf(db, ceph.create(pool, "log"));
-    assertThat(isCut(change, whose.contains("first") ? 7 : 8)).isTrue();
+    assertThat(isInterrupted(change, whose.contains("first") ? 7 : 8)).isTrue();
     var made = ceph.system().basicInventory().snapshotsOf(db).getLast();
     assertThat(made.name().equals("at-once-0")).isEqualTo(!whose.contains("first"));
     if (whose.startsWith("held")) {
@@ -497,7 +497,7 @@ class CephPlansTest {
 
   @Test
   void aLateUndoErasesNoHold() throws StorageSystemException {
-    assertThat(isCut(new Change.SetTags(monday, tags("a", Item.PROTECTED), tags()), 1)).isTrue();
+    assertThat(isInterrupted(new Change.SetTags(monday, tags("a", RbdVolume.PROTECTED), tags()), 1)).isTrue();
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
     ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
@@ -506,11 +506,11 @@ class CephPlansTest {
   }
 
   @Test
-  void aCopyThatIsFinishedLateStaysAndHidesNotTheNext() throws StorageSystemException {
-    var first = ceph.make(copyInto(pool, "first", null), pool);
+  void aCopyFinishedLateDoesNotHideTheNext() throws StorageSystemException {
+    var first = ceph.createFrom(copyInto(pool, "first", null), pool);
     // The image is hidden by the last command: after a snapshot, its key, its label and its name.
-    assertThat(isCut(new Change.CompleteCopy(first), 5)).isTrue();
-    var second = ceph.make(copyInto(pool, "second", first), first);
+    assertThat(isInterrupted(new Change.CompleteCopy(first), 5)).isTrue();
+    var second = ceph.createFrom(copyInto(pool, "second", first), first);
 
     ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
@@ -519,11 +519,11 @@ class CephPlansTest {
   }
 
   @Test
-  void aStepThatFailsTakesBackThoseBeforeIt() throws StorageSystemException {
+  void aFailedStepRollsBackEarlierSteps() throws StorageSystemException {
     host.before =
         line -> {
           if (line.contains("rename")) {
-            throw new MemoryCeph.Errno(17);
+            throw new InMemoryCeph.Errno(17);
           }
         };
 
@@ -562,10 +562,10 @@ class CephPlansTest {
   }
 
   @Test
-  void anExportGoesOnHoweverManyOtherDeltasAreAskedFor() throws StorageSystemException {
+  void anExportSurvivesDeltaEviction() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
-    host.populate("rbd", Exports.REMEMBERED + 1);
+    host.populate("rbd", DiffStreamCache.MAX_DELTAS + 1);
     var others =
         ceph.system().basicInventory().volumes().stream()
             .filter(it -> it.name().endsWith("-daily"))
@@ -584,24 +584,24 @@ class CephPlansTest {
   }
 
   @Test
-  void anExportThatFailsIsNoRunOfZeroes() throws StorageSystemException {
+  void aFailedExportDoesNotReadAsZeroes() throws StorageSystemException {
     try (var open = ceph.system().open(monday, List.of(new VolumeRange(0, 512)), false)) {
       host.before =
           _ -> {
-            throw new MemoryCeph.Errno(110);
+            throw new InMemoryCeph.Errno(110);
           };
       assertThatThrownBy(() -> open.read(0, 512)).isInstanceOf(Unreachable.class);
     }
   }
 
   @Test
-  void aCopyIsNotBuiltOnAnImageThatSomebodyWroteTo() throws StorageSystemException {
-    var first = ceph.make(copyInto(pool, "first", null), pool);
+  void aCopyDoesNotReuseAModifiedImage() throws StorageSystemException {
+    var first = ceph.createFrom(copyInto(pool, "first", null), pool);
     ceph.apply(new Change.CompleteCopy(first));
     ceph.write(
         String.valueOf(ceph.system().details(first).get("rbd")).replace("@first", ""), 0, 4096, 9);
 
-    var second = ceph.make(copyInto(pool, "second", first), first);
+    var second = ceph.createFrom(copyInto(pool, "second", first), first);
 
     assertThat(ceph.contentOf(second).get(0)).isZero();
     assertThat(host.ran)
@@ -613,7 +613,7 @@ class CephPlansTest {
   void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageSystemException {
     var addresses = new ArrayList<String>();
     var system =
-        CephDriver.on(
+        CephDriver.openOnHost(
             host,
             "ceph",
             Map.of("user", "lumeo"),
@@ -630,10 +630,10 @@ class CephPlansTest {
     host.before =
         _ -> {
           if (addresses.size() > 1) {
-            throw new Died();
+            throw new SimulatedCrash();
           }
         };
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Died.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
     host.before = _ -> {};
     system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 

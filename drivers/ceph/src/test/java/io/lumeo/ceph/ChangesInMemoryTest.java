@@ -6,10 +6,10 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /// The suite on a Ceph in memory.
-class ChangesInMemoryTest extends ChangesSuite {
+class ChangesInMemoryTest extends CephDriverContract {
   @Override
-  Client open(Path directory) throws StorageSystemException {
-    return Client.of(new MemoryCeph(), Map.of(), directory, InstantSource.system());
+  CephTestClient open(Path directory) throws StorageSystemException {
+    return CephTestClient.of(new InMemoryCeph(), Map.of(), directory, InstantSource.system());
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.MIB;
-import static io.lumeo.ceph.Client.SIZE;
-import static io.lumeo.ceph.Client.snapshotOf;
-import static io.lumeo.ceph.Client.tags;
+import static io.lumeo.ceph.CephTestClient.MIB;
+import static io.lumeo.ceph.CephTestClient.SIZE;
+import static io.lumeo.ceph.CephTestClient.snapshotOf;
+import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// An image has its name in one pool, and may take the space of another.
 class DataPoolsTest {
-  private final MemoryCeph host = new MemoryCeph();
-  private final MemoryCeph.Pool ec = host.addPool("ec");
-  private Client ceph;
+  private final InMemoryCeph host = new InMemoryCeph();
+  private final InMemoryCeph.Pool ec = host.addPool("ec");
+  private CephTestClient ceph;
   private String db;
 
   @BeforeEach
@@ -38,13 +38,13 @@ class DataPoolsTest {
     ec.isErasureCoded = true;
     ec.quotaBytes = 64 * MIB;
     ec.storedBytes = 60 * MIB;
-    ceph = Client.of(host, Map.of("pools", "rbd"), directory, InstantSource.system());
+    ceph = CephTestClient.of(host, Map.of("pools", "rbd"), directory, InstantSource.system());
     ceph.rbd("create", "--size", SIZE + "B", "--data-pool=ec", "rbd/db");
     db = ceph.volume("rbd/db").uuid();
   }
 
   @Test
-  void itIsAPoolWithItsOwnFiguresWhoseQuotaCanBeRaised() throws StorageSystemException {
+  void aDataPoolHasItsOwnUsageAndQuota() throws StorageSystemException {
     var data = ceph.volume(db).dataPool();
 
     assertThat(ceph.system().inventory().pools())
@@ -65,11 +65,11 @@ class DataPoolsTest {
 
   @Test
   void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageSystemException {
-    var clone = ceph.make(new Change.CreateClone(db, "twin", true, tags()), db);
+    var clone = ceph.createFrom(new Change.CreateClone(db, "twin", true, tags()), db);
 
     var plain = ceph.create(ceph.pool("rbd"), "plain");
     host.rbd.defaultDataPool = "ec";
-    var other = ceph.make(new Change.CreateClone(plain, "plain-twin", true, tags()), plain);
+    var other = ceph.createFrom(new Change.CreateClone(plain, "plain-twin", true, tags()), plain);
 
     assertThat(ceph.volume(clone).dataPool()).isEqualTo(ceph.pool("ec"));
     assertThat(ceph.volume(other).dataPool()).isEqualTo(ceph.pool("rbd"));
@@ -106,7 +106,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void whenItIsFullOnlyWhatWouldWaitForItIsRefused() throws StorageSystemException {
+  void aFullDataPoolRejectsOnlyBlockingChanges() throws StorageSystemException {
     var monday = ceph.snapshot(db, "monday");
     ec.flags.add("full_quota");
 
@@ -122,7 +122,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aCopyNeedsRoomWhereNewImagesGetTheirData() throws StorageSystemException {
+  void aCopyNeedsSpaceInTheDefaultDataPool() throws StorageSystemException {
     ceph.write("rbd/db", 0, (int) (5 * MIB), 1);
     var monday = ceph.snapshot(db, "monday");
     ceph.rbd("namespace", "create", "rbd/tenant");

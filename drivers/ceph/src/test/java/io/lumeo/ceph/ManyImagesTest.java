@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.SIZE;
-import static io.lumeo.ceph.Client.tags;
+import static io.lumeo.ceph.CephTestClient.SIZE;
+import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A change reads only its own images, and is not misled by where they once were.
 class ManyImagesTest {
-  private final MemoryCeph host = new MemoryCeph();
+  private final InMemoryCeph host = new InMemoryCeph();
   private Path state;
-  private Client ceph;
+  private CephTestClient ceph;
 
   @BeforeEach
   void begin(@TempDir Path directory) throws StorageSystemException {
@@ -33,15 +33,15 @@ class ManyImagesTest {
     ceph = open(host, directory);
   }
 
-  private static Client open(MemoryCeph host, Path state) throws StorageSystemException {
-    return Client.of(host, Map.of(), state, InstantSource.fixed(Instant.EPOCH));
+  private static CephTestClient open(InMemoryCeph host, Path state) throws StorageSystemException {
+    return CephTestClient.of(host, Map.of(), state, InstantSource.fixed(Instant.EPOCH));
   }
 
   private record Cost(int processes, long printedBytes) {}
 
   /// Measures every kind of change, and reading a delta, after one scan.
   private Cost costAmong(int images) throws StorageSystemException {
-    var cluster = new MemoryCeph();
+    var cluster = new InMemoryCeph();
     cluster.populate("rbd", images);
     var client = open(cluster, state.resolve("of-" + images));
     var seen = client.system().basicInventory();
@@ -57,11 +57,11 @@ class ManyImagesTest {
     assertThat(client.system().delta(noon, daily).written()).containsExactly(new VolumeRange(0, 4096));
     client.system().open(noon, List.of(new VolumeRange(0, 512)), false).close();
     client.apply(new Change.RollBack(image, noon, true, "safety"));
-    var clone = client.make(new Change.CreateClone(noon, "clone", true, tags()), noon);
+    var clone = client.createFrom(new Change.CreateClone(noon, "clone", true, tags()), noon);
     client.apply(new Change.Trash(clone, Duration.ZERO));
     client.apply(new Change.Purge(clone));
     var copy =
-        client.make(
+        client.createFrom(
             new Change.BeginCopy(pool, "copy", SIZE, null, "a", "b", Instant.EPOCH, tags()), pool);
     client.apply(new Change.CompleteCopy(copy));
     client.apply(new Change.Delete(copy));
@@ -121,9 +121,9 @@ class ManyImagesTest {
   }
 
   @Test
-  void whatIsAskedOfEachImageIsAskedOnceByAllProcessesAndNotAllAtOnce() throws StorageSystemException {
+  void perImageQueriesAreCachedAndLimited() throws StorageSystemException {
     host.addPool("ec").isErasureCoded = true;
-    host.populate("rbd", Facts.MOST_ASKED + 1);
+    host.populate("rbd", ImageAttributeCache.MAX_QUERIES + 1);
     assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
         .asString()

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.MIB;
-import static io.lumeo.ceph.Client.SIZE;
-import static io.lumeo.ceph.Client.snapshotOf;
-import static io.lumeo.ceph.Client.tags;
+import static io.lumeo.ceph.CephTestClient.MIB;
+import static io.lumeo.ceph.CephTestClient.SIZE;
+import static io.lumeo.ceph.CephTestClient.snapshotOf;
+import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -41,9 +41,9 @@ import org.junit.jupiter.api.Test;
 /// The suite on the installed Ceph, and what only a real one shows. With `-Drewrite=true` it
 /// records the answers for [RecordedCephTest].
 @Nightly
-class RealCephIT extends ChangesSuite {
+class RealCephIT extends CephDriverContract {
   /// Each scan costs a second of CPU time.
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(3);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
   private CephRig rig;
   private Path directory;
@@ -53,16 +53,16 @@ class RealCephIT extends ChangesSuite {
   }
 
   @Override
-  Client open(Path own) throws Exception {
+  CephTestClient open(Path own) throws Exception {
     directory = own;
     rig = CephRig.start(own.resolve("c"), release());
     return client(rig.commands(), CephRig.POOL);
   }
 
-  private Client client(CommandRunner host, String pool) throws StorageSystemException {
+  private CephTestClient client(CommandRunner host, String pool) throws StorageSystemException {
     var options = new HashMap<>(rig.options());
     options.put("pools", pool);
-    return Client.of(host, options, directory.resolve("state"), InstantSource.system());
+    return CephTestClient.of(host, options, directory.resolve("state"), InstantSource.system());
   }
 
   @Override
@@ -88,7 +88,7 @@ class RealCephIT extends ChangesSuite {
   }
 
   @Test
-  void whatOthersMadeIsUnderstood() throws Exception {
+  void readsImagesCreatedByOtherTools() throws Exception {
     var pool = RecordedCephTest.POOL;
     rig.createPool(pool);
     rig.ceph("osd", "pool", "set-quota", pool, "max_bytes", 256 * MIB);
@@ -107,7 +107,7 @@ class RealCephIT extends ChangesSuite {
     rig.ceph("osd", "set", "noout");
     var identity = new ArrayList<String>();
     CephSettings.of("ceph", rig.options())
-        .identity()
+        .connectionOptions()
         .forEach((option, value) -> identity.addAll(List.of("--" + option, value)));
     var transcript = new Transcript();
 
@@ -126,14 +126,14 @@ class RealCephIT extends ChangesSuite {
     }
   }
 
-  private static void awaitPool(Client ceph, HealthStatus.State state) {
+  private static void awaitPool(CephTestClient ceph, HealthStatus.State state) {
     await()
-        .pollInterval(BETWEEN_LOOKS)
+        .pollInterval(POLL_INTERVAL)
         .until(() -> ceph.system().inventory().pools().getFirst().health().state() == state);
   }
 
   @Test
-  void withAnOsdKilledSnapshotsGoOnAndTheDoctorSaysWhichItIs() throws StorageSystemException {
+  void snapshotsSurviveAnOsdFailureThatIsReported() throws StorageSystemException {
     rig.createPool("steady");
     var ceph = client(rig.commands(), "steady");
     var image = ceph.create(ceph.pool("steady"), "survivor");
@@ -142,7 +142,7 @@ class RealCephIT extends ChangesSuite {
     rig.daemons().osds().get(1).kill();
     try {
       await()
-          .pollInterval(BETWEEN_LOOKS)
+          .pollInterval(POLL_INTERVAL)
           .until(() -> rig.ceph("osd", "pool", "stats", "steady").contains("degraded (33.333%)"));
       awaitPool(ceph, HealthStatus.State.DEGRADED);
 
@@ -158,16 +158,16 @@ class RealCephIT extends ChangesSuite {
     awaitPool(ceph, HealthStatus.State.OK);
   }
 
-  private static long usedBytes(Client ceph, String pool) throws StorageSystemException {
+  private static long usedBytes(CephTestClient ceph, String pool) throws StorageSystemException {
     return ceph.system().inventory().pool(pool).orElseThrow().data().usedBytes();
   }
 
-  private static void awaitUsed(Client ceph, String pool, long bytes) {
-    await().pollInterval(BETWEEN_LOOKS).until(() -> usedBytes(ceph, pool) >= bytes);
+  private static void awaitUsed(CephTestClient ceph, String pool, long bytes) {
+    await().pollInterval(POLL_INTERVAL).until(() -> usedBytes(ceph, pool) >= bytes);
   }
 
   @Test
-  void aFullPoolIsSeenLetsGoOfSnapshotsAndGrows() throws StorageSystemException {
+  void aFullPoolIsDetectedAllowsDeletionAndGrows() throws StorageSystemException {
     rig.createPool("small");
     var ceph = client(rig.commands(), "small");
     var pool = ceph.pool("small");
@@ -197,7 +197,7 @@ class RealCephIT extends ChangesSuite {
     var coded = image.dataPool();
     var snapshot = ceph.snapshot(image.uuid(), "monday");
 
-    var clone = ceph.make(new Change.CreateClone(snapshot, "twin", true, tags()), snapshot);
+    var clone = ceph.createFrom(new Change.CreateClone(snapshot, "twin", true, tags()), snapshot);
     rig.rbd("config", "pool", "set", "headers", "rbd_default_data_pool", "coded");
     rig.rbd("namespace", "create", "headers/copies");
     var copy =
@@ -218,17 +218,17 @@ class RealCephIT extends ChangesSuite {
 
   @Test
   void mountedFileSystemsGrowWithTheirImagesAndAreTrimmed() throws Exception {
-    try (var host = MappingHost.boot(rig)) {
+    try (var host = RbdClientVm.boot(rig)) {
       var ceph = client(host, CephRig.POOL);
       for (var kind : List.of("krbd-ext4", "krbd-xfs", "nbd-ext4")) {
-        var image = ceph.make(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
+        var image = ceph.createFrom(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
         host.mountNew("rbd/" + kind, kind.replaceAll("-.*", ""), kind.replaceAll(".*-", ""));
 
         ceph.apply(new Change.ExtendVolume(image, 96 * MIB, Change.FileSystemResize.GROW));
 
-        host.shell("fallocate --length 40M '%s/large'".formatted(MappingHost.mountPoint(kind)));
+        host.shell("fallocate --length 40M '%s/large'".formatted(RbdClientVm.mountPoint(kind)));
       }
-      var mountPoint = MappingHost.mountPoint("krbd-ext4");
+      var mountPoint = RbdClientVm.mountPoint("krbd-ext4");
       var image = ceph.volume("rbd/krbd-ext4");
       var fileSystem = Objects.requireNonNull(image.fileSystem());
       assertThat(fileSystem.mountPoint()).isEqualTo(mountPoint);
@@ -260,7 +260,7 @@ class RealCephIT extends ChangesSuite {
   @Test
   void mountedImagesOfTwoPoolsAreFrozenAtOneInstantUnderAWriter() throws Exception {
     rig.createPool("other");
-    try (var host = MappingHost.boot(rig)) {
+    try (var host = RbdClientVm.boot(rig)) {
       var ceph = client(host, "rbd,other");
       var first = ceph.create(pool(), "first");
       var second = ceph.create(ceph.pool("other"), "second");

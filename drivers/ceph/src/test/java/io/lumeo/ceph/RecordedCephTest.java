@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.CephTestClient.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -43,7 +43,7 @@ class RecordedCephTest {
 
   /// Of the pool that [RealCephIT] makes.
   static void expectTheExample(CommandRunner host, Path state) throws StorageSystemException {
-    var ceph = Client.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
+    var ceph = CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =
         ceph.system()
             .diagnose(inventory -> new RemedyAdvisor(inventory, ceph.system()::preview, List.of()));
@@ -58,7 +58,7 @@ class RecordedCephTest {
         .containsExactly(tuple(POOL, 256 * MIB), tuple(POOL + "/tenant", 256 * MIB));
     assertThat(golden.data()).isEqualTo(new SpaceUsage(16 * MIB, 8 * MIB));
     assertThat(golden.attributes().exclusiveBytes()).isEqualTo(4 * MIB);
-    assertThat(base.tags()).containsExactly(Item.PROTECTED);
+    assertThat(base.tags()).containsExactly(RbdVolume.PROTECTED);
     assertThat(base.createdAt()).isNotNull();
     assertThat(names.volume(POOL + "/tenant/vm").origin()).isEqualTo(base.uuid());
     assertThat(names.trashed("old").sizeBytes()).isEqualTo(MIB);

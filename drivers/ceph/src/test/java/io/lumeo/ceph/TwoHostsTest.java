@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import static io.lumeo.ceph.Client.tags;
+import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,10 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 class TwoHostsTest {
   private static final String HOLD = VolumeTags.hold("audit");
 
-  private final MemoryCeph host = new MemoryCeph();
+  private final InMemoryCeph host = new InMemoryCeph();
   private Instant now = Instant.EPOCH;
   private Path directory;
-  private Client here;
+  private CephTestClient here;
   private String db;
   private String monday;
 
@@ -40,8 +40,8 @@ class TwoHostsTest {
     monday = here.snapshot(db, "monday");
   }
 
-  private Client open(String state) throws StorageSystemException {
-    return Client.of(host, Map.of(), directory.resolve(state), () -> now);
+  private CephTestClient open(String state) throws StorageSystemException {
+    return CephTestClient.of(host, Map.of(), directory.resolve(state), () -> now);
   }
 
   /// As another host that has the lock.
@@ -56,7 +56,7 @@ class TwoHostsTest {
     var underLock = new ArrayList<Boolean>();
     host.before =
         line -> {
-          if (line.contains(Label.OBJECT) && !line.contains("lock")) {
+          if (line.contains(RbdVolumeLabel.OBJECT) && !line.contains("lock")) {
             underLock.add(host.locks.containsKey("rbd"));
           }
         };
@@ -68,7 +68,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void whoWaitsForTheOtherSeesItsHold() throws StorageSystemException {
+  void aWaitingHostSeesTheOthersHold() throws StorageSystemException {
     var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     host.locks.put("rbd", "there");
     host.before =
@@ -134,9 +134,9 @@ class TwoHostsTest {
   }
 
   /// Another machine with the same state directory.
-  private Client cloneOfHere() {
-    var machine = new Machine("twin", "boot");
-    return new Client(
+  private CephTestClient cloneOfHere() {
+    var machine = new MachineIdentity("twin", "boot");
+    return new CephTestClient(
         new CephSystem(
             "ceph",
             here.other(),

@@ -20,7 +20,7 @@ public final class LoopDevices {
   }
 
   /// Detaches all loop devices of a block device, also on an interrupted thread.
-  static void detachAll(HostCommands host, String backing) throws StorageSystemException {
+  static void detachAll(HostCommandRunner host, String backing) throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
       var loops =
           host.expectSuccess(

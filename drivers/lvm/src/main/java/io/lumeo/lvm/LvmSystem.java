@@ -6,35 +6,35 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.lvm.execution.BackupPruner;
+import io.lumeo.lvm.execution.MetadataBackupPruner;
 import io.lumeo.lvm.execution.HangDetector;
-import io.lumeo.lvm.execution.LvmBackups;
+import io.lumeo.lvm.execution.LvmBackupStatus;
 import io.lumeo.lvm.execution.LvmStepRunner;
-import io.lumeo.lvm.health.Checkup;
-import io.lumeo.lvm.health.DeviceStack;
-import io.lumeo.lvm.inventory.DeviceNames;
-import io.lumeo.lvm.inventory.HostState;
-import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.health.LvmHealthCheck;
+import io.lumeo.lvm.health.DeviceFaultDetector;
+import io.lumeo.lvm.inventory.DeviceNameResolver;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.inventory.HostStateCache;
-import io.lumeo.lvm.inventory.InventoryMapping;
-import io.lumeo.lvm.inventory.LayeredMounts;
-import io.lumeo.lvm.inventory.LvmReader;
-import io.lumeo.lvm.plan.EncryptionPlans;
-import io.lumeo.lvm.plan.Guards;
-import io.lumeo.lvm.plan.InspectionPlans;
+import io.lumeo.lvm.inventory.LvmInventoryMapper;
+import io.lumeo.lvm.inventory.LayeredMountFinder;
+import io.lumeo.lvm.inventory.LvmStateReader;
+import io.lumeo.lvm.plan.EncryptionPlanner;
+import io.lumeo.lvm.plan.LvmChangeValidator;
+import io.lumeo.lvm.plan.InspectionClonePlanner;
 import io.lumeo.lvm.plan.LvmPlanBuilder;
-import io.lumeo.lvm.plan.Names;
-import io.lumeo.lvm.plan.PlanContext;
+import io.lumeo.lvm.plan.LvmNameValidator;
+import io.lumeo.lvm.plan.LvmPlanContext;
 import io.lumeo.lvm.plan.PlanInputs;
-import io.lumeo.lvm.plan.Planner;
-import io.lumeo.lvm.plan.Step;
-import io.lumeo.lvm.report.GroupRow;
+import io.lumeo.lvm.plan.LvmPlanner;
+import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.lvm.report.LvmWarning;
-import io.lumeo.lvm.report.VolumeRow;
-import io.lumeo.lvm.transfer.MetadataSnapshots;
-import io.lumeo.lvm.transfer.OpenParts;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.transfer.MetadataSnapshotManager;
+import io.lumeo.lvm.transfer.MappingDeviceTracker;
 import io.lumeo.lvm.transfer.SnapshotSpaceReader;
-import io.lumeo.lvm.transfer.ThinDelta;
+import io.lumeo.lvm.transfer.ThinDeltaReader;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
@@ -77,7 +77,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The LVM driver: the [StorageSystem] of one host, local or over ssh.
 ///
-/// [Planner] decides, as a pure function of the host's state; [PlanExecutor] applies, step by
+/// [LvmPlanner] decides, as a pure function of the host's state; [PlanExecutor] applies, step by
 /// step, with a [PlanJournal] in the state directory. Thread-safe; changes to one group are
 /// serialized, also across processes.
 public final class LvmSystem implements StorageSystem {
@@ -85,26 +85,26 @@ public final class LvmSystem implements StorageSystem {
 
   private final String name;
   private final HangDetector commands;
-  private final HostCommands host;
-  private final LvmReader reader;
+  private final HostCommandRunner host;
+  private final LvmStateReader reader;
 
-  private final DriverRules rules;
-  private final Planner planner;
-  private final PlanJournal<Step> journal;
+  private final LvmDriverConfig rules;
+  private final LvmPlanner planner;
+  private final PlanJournal<LvmStep> journal;
   private final PoolLockManager locks;
-  private final MetadataSnapshots metadataSnapshots;
-  private final OpenParts openParts;
+  private final MetadataSnapshotManager metadataSnapshots;
+  private final MappingDeviceTracker mappingDevices;
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  private final BackupPruner backupPruner;
+  private final MetadataBackupPruner backupPruner;
   private final HostStateCache stateCache;
 
   /// The most recently read state, used only for volume names.
-  private volatile @Nullable HostState known;
+  private volatile @Nullable LvmHostState lastState;
 
   /// The state of the last inventory or health check, with volume contents.
-  private volatile @Nullable HostState inventoried;
+  private volatile @Nullable LvmHostState lastInventoryState;
 
   /// Creates the driver for one host.
   ///
@@ -118,7 +118,7 @@ public final class LvmSystem implements StorageSystem {
       String name,
       CommandRunner commands,
       Path stateDirectory,
-      DriverRules rules,
+      LvmDriverConfig rules,
       InstantSource clock,
       RandomGenerator random) {
     if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
@@ -126,21 +126,21 @@ public final class LvmSystem implements StorageSystem {
     }
     this.name = name;
     this.commands = new HangDetector(commands);
-    this.host = new HostCommands(this.commands);
-    this.reader = new LvmReader(this.commands, clock);
+    this.host = new HostCommandRunner(this.commands);
+    this.reader = new LvmStateReader(this.commands, clock);
 
     this.rules = rules;
-    this.planner = new Planner(name, rules);
-    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), Step.class);
+    this.planner = new LvmPlanner(name, rules);
+    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), LvmStep.class);
     this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
     this.metadataSnapshots =
-        new MetadataSnapshots(
+        new MetadataSnapshotManager(
             host, stateDirectory.resolve("metadata-snapshots").resolve(name), locks);
-    this.openParts =
-        new OpenParts(
+    this.mappingDevices =
+        new MappingDeviceTracker(
             host, stateDirectory.resolve("open-parts").resolve(name), locks, this::activate);
     this.backupPruner =
-        new BackupPruner(host, rules, stateDirectory.resolve("old-backups").resolve(name), clock);
+        new MetadataBackupPruner(host, rules, stateDirectory.resolve("old-backups").resolve(name), clock);
     this.stateCache = new HostStateCache(clock);
     this.clock = clock;
     this.random = random;
@@ -153,64 +153,64 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageSystemException {
-    var state = look(reader::read);
-    inventoried = state;
-    return InventoryMapping.of(name, state);
+    var state = readState(reader::read);
+    lastInventoryState = state;
+    return LvmInventoryMapper.of(name, state);
   }
 
   @Override
   public Inventory basicInventory() throws StorageSystemException {
-    return InventoryMapping.of(name, look(reader::readOutline));
+    return LvmInventoryMapper.of(name, readState(reader::readOutline));
   }
 
   @FunctionalInterface
-  private interface Reading {
-    HostState read() throws StorageSystemException;
+  private interface StateReader {
+    LvmHostState read() throws StorageSystemException;
   }
 
-  private HostState look(Reading reading) throws StorageSystemException {
-    var changes = stateCache.changes();
+  private LvmHostState readState(StateReader reading) throws StorageSystemException {
+    var changes = stateCache.changeCount();
     var state = reading.read();
-    stateCache.keep(state, changes);
-    known = state;
+    stateCache.put(state, changes);
+    lastState = state;
     commands.reset();
     return state;
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
-    var checkup = checkup();
-    return checkup.diagnose(advisors.apply(InventoryMapping.of(name, checkup.state())));
+    var checkup = readHealthCheck();
+    return checkup.diagnose(advisors.apply(LvmInventoryMapper.of(name, checkup.state())));
   }
 
   /// Reads the input of the health checks, without side effects on the host or on disk.
-  Checkup checkup() throws StorageSystemException {
-    var state = look(reader::readInDetail);
-    inventoried = state;
+  LvmHealthCheck readHealthCheck() throws StorageSystemException {
+    var state = readState(reader::readInDetail);
+    lastInventoryState = state;
     var messages = new ArrayList<>(state.warnings());
-    var faults = new DeviceStack(host).faults(state.report(), messages);
-    var backups = LvmBackups.read(host);
-    return new Checkup(
-        state, backups, faults, LvmWarning.in(messages), reader.bootReferences().ambiguous(state));
+    var faults = new DeviceFaultDetector(host).faults(state.report(), messages);
+    var backups = LvmBackupStatus.read(host);
+    return new LvmHealthCheck(
+        state, backups, faults, LvmWarning.parseAll(messages), reader.bootReferences().findAmbiguous(state));
   }
 
   @Override
   public List<UsageSample> usage() throws StorageSystemException {
-    var state = known;
+    var state = lastState;
     if (state == null) {
       state = reader.readOutline();
-      known = state;
+      lastState = state;
     }
     return reader.usage(state);
   }
 
-  /// [VolumeDevices#read], with the uuids that the last inventory gave to rolled-back volumes.
+  /// [VolumeDeviceReader#read], with the uuids that the last inventory gave to rolled-back volumes.
   ///
   /// @throws StorageSystemException if the device mapper cannot be queried
   public Map<String, String> volumeDevices(CommandRunner through) throws StorageSystemException {
-    var state = known;
+    var state = lastState;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
-    var devices = new HashMap<>(VolumeDevices.read(through));
+    var devices = new HashMap<>(VolumeDeviceReader.read(through));
     devices.replaceAll((_, uuid) -> reassigned.getOrDefault(uuid, uuid));
     return devices;
   }
@@ -235,7 +235,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
-    var thin = new ThinDelta(host, metadataSnapshots, openParts);
+    var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     return withActivePool(snapshot, context -> thin.between(context, snapshot, base));
   }
 
@@ -250,14 +250,14 @@ public final class LvmSystem implements StorageSystem {
     return StorageSystem.super.delta(snapshot, base, begin, limit);
   }
 
-  private static Optional<VolumeRow> inactivePool(PlanContext context, String volume)
+  private static Optional<LogicalVolumeRow> inactivePool(LvmPlanContext context, String volume)
       throws StorageSystemException {
     return context.group().volume(context.volume(volume).pool()).filter(pool -> !pool.active());
   }
 
   @FunctionalInterface
   private interface MetadataQuery<T> {
-    T run(PlanContext context) throws StorageSystemException;
+    T run(LvmPlanContext context) throws StorageSystemException;
   }
 
   /// The metadata of an inactive pool have no device. Opening one of its volumes activates the pool
@@ -277,8 +277,8 @@ public final class LvmSystem implements StorageSystem {
   public int sectorBytes(String pool) throws StorageSystemException {
     var state = stateCache.recent().orElse(null);
     var group =
-        Planner.group(state == null ? reader.readOutline() : state, pool)
-            .orElseThrow(() -> PlanContext.noVolume(pool));
+        LvmPlanner.group(state == null ? reader.readOutline() : state, pool)
+            .orElseThrow(() -> LvmPlanContext.volumeNotFound(pool));
     int largest = UnitFormat.SECTOR_BYTES;
     for (var device : group.devices()) {
       if (!device.missing()) {
@@ -291,18 +291,18 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
-    var thin = new ThinDelta(host, metadataSnapshots, openParts);
+    var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
   }
 
   @Override
   public VolumeRangeChannel open(String uuid, List<VolumeRange> parts, boolean writable) throws StorageSystemException {
     commands.checkNotStuck();
-    openParts.releaseLeftovers();
+    mappingDevices.releaseLeftovers();
     var id = newId();
     var context = context(uuid, id);
     var volume = context.volume(uuid);
-    Guards.canBeCopied(context, volume);
+    LvmChangeValidator.requireCopyable(context, volume);
     if (writable && !VolumeTags.isIncompleteCopy(volume.tags())) {
       throw new Refused(
           "cannot write to %s: it is not an incoming replicated snapshot"
@@ -310,13 +310,13 @@ public final class LvmSystem implements StorageSystem {
     }
     var inactive =
         volume.active()
-            ? Optional.<OpenParts.Inactive>empty()
-            : Optional.of(new OpenParts.Inactive(context.groupUuid(), uuid));
-    return openParts.open(id, context.device(volume.name()), inactive, parts, writable);
+            ? Optional.<MappingDeviceTracker.InactiveVolume>empty()
+            : Optional.of(new MappingDeviceTracker.InactiveVolume(context.groupUuid(), uuid));
+    return mappingDevices.open(id, context.device(volume.name()), inactive, parts, writable);
   }
 
   /// Activates or deactivates a volume. A volume that is in use stays active.
-  private void activate(OpenParts.Inactive volume, boolean active) throws StorageSystemException {
+  private void activate(MappingDeviceTracker.InactiveVolume volume, boolean active) throws StorageSystemException {
     try (var _ = locks.acquire(volume.group(), "volume group " + volume.group())) {
       execute(new Change.Activate(volume.uuid(), active), ProgressMonitor.none());
     } catch (StorageSystemException.Busy | NotFound inUseOrGone) {
@@ -331,10 +331,10 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public Plan plan(Change change) throws StorageSystemException {
     var named = withLvmDeviceNames(change);
-    if (Planner.dependsOnSettings(change)) {
-      reader.forgetSettings();
+    if (LvmPlanner.dependsOnSettings(change)) {
+      reader.invalidateSettings();
     }
-    return draft(named, newId(), look(named)).plan();
+    return draft(named, newId(), readState(named)).plan();
   }
 
   /// Cached state is safe: applying rereads it, and LVM itself refuses a volume in a pool above its
@@ -346,11 +346,11 @@ public final class LvmSystem implements StorageSystem {
       return plan(change);
     }
     try {
-      var wanted = Planner.contentWanted(change);
+      var wanted = LvmPlanner.volumesToProbe(change);
       var probed = wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted);
       var plan = draft(withLvmDeviceNames(change), newId(), probed).plan();
       return plan.isEmpty() ? plan(change) : plan;
-    } catch (StorageSystemException.NotFound | Refused | StorageSystemException.Busy mayBeOld) {
+    } catch (StorageSystemException.NotFound | Refused | StorageSystemException.Busy possiblyStale) {
       return plan(change);
     }
   }
@@ -358,7 +358,7 @@ public final class LvmSystem implements StorageSystem {
   /// Does not detect missing programs; only real planning does.
   @Override
   public Plan preview(Change change) throws StorageSystemException {
-    var state = inventoried;
+    var state = lastInventoryState;
     return state == null
         ? StorageSystem.super.preview(change)
         : planner.plan(state, PlanInputs.NONE, change, newId()).plan();
@@ -371,38 +371,38 @@ public final class LvmSystem implements StorageSystem {
       return change;
     }
     for (var device : add.devices()) {
-      Names.checkDevice(device);
+      LvmNameValidator.checkDevice(device);
     }
-    return new Change.AddDevices(add.pool(), DeviceNames.read(host).of(add.devices()));
+    return new Change.AddDevices(add.pool(), DeviceNameResolver.read(host).resolve(add.devices()));
   }
 
-  private HostState look(Change change) throws StorageSystemException {
-    return reader.read(Planner.contentWanted(change));
+  private LvmHostState readState(Change change) throws StorageSystemException {
+    return reader.read(LvmPlanner.volumesToProbe(change));
   }
 
-  private ExecutablePlan<Step> draft(Change change, PlanId id, HostState state) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> draft(Change change, PlanId id, LvmHostState state) throws StorageSystemException {
     return planner.plan(state, planInputs(change, state), change, id);
   }
 
   /// Gathers the planning inputs that are not part of the host's LVM state.
-  private PlanInputs planInputs(Change change, HostState state) throws StorageSystemException {
+  private PlanInputs planInputs(Change change, LvmHostState state) throws StorageSystemException {
     return switch (change) {
       case Change.AddDevices c -> new PlanInputs(probe(c.devices()), Set.of(), Map.of());
-      case Change.RestoreGroupMetadata c -> new PlanInputs(Map.of(), Set.of(), backup(c.backup()));
-      case Change.ExtendVolume c -> new PlanInputs(Map.of(), missing(c.volume(), state), Map.of());
+      case Change.RestoreGroupMetadata c -> new PlanInputs(Map.of(), Set.of(), readBackup(c.backup()));
+      case Change.ExtendVolume c -> new PlanInputs(Map.of(), missingGrowTools(c.volume(), state), Map.of());
       case Change.GrowFileSystem c ->
-          new PlanInputs(Map.of(), missing(c.volume(), state), Map.of());
-      case Change.CreateVolume c when c.keyFile() != null -> toEncrypt(c.keyFile());
-      case Change.Unlock c -> toEncrypt(c.keyFile());
-      case Change.Lock _ -> toEncrypt(null);
-      case Change.CreateClone c -> toSnapshot(c.source(), state);
-      case Change.CreateSnapshot c -> toSnapshot(c.volume(), state);
-      case Change.RollBack c when c.safetySnapshot() != null -> toSnapshot(c.volume(), state);
+          new PlanInputs(Map.of(), missingGrowTools(c.volume(), state), Map.of());
+      case Change.CreateVolume c when c.keyFile() != null -> encryptionInputs(c.keyFile());
+      case Change.Unlock c -> encryptionInputs(c.keyFile());
+      case Change.Lock _ -> encryptionInputs(null);
+      case Change.CreateClone c -> snapshotInputs(c.source(), state);
+      case Change.CreateSnapshot c -> snapshotInputs(c.volume(), state);
+      case Change.RollBack c when c.safetySnapshot() != null -> snapshotInputs(c.volume(), state);
       default -> PlanInputs.NONE;
     };
   }
 
-  private PlanInputs toSnapshot(String uuid, HostState state) throws StorageSystemException {
+  private PlanInputs snapshotInputs(String uuid, LvmHostState state) throws StorageSystemException {
     var origin = state.report().volume(uuid);
     var thick = origin.filter(volume -> !volume.isThin());
     return new PlanInputs(
@@ -410,24 +410,24 @@ public final class LvmSystem implements StorageSystem {
         Set.of(),
         Map.of(),
         hasCacheVolume(uuid, state) ? reader.version() : null,
-        thick.isEmpty() ? null : reader.bootReferences().of(thick.get()).orElse(null),
-        origin.isEmpty() ? List.of() : new LayeredMounts(host).above(origin.get()));
+        thick.isEmpty() ? null : reader.bootReferences().find(thick.get()).orElse(null),
+        origin.isEmpty() ? List.of() : new LayeredMountFinder(host).findAbove(origin.get()));
   }
 
-  private static boolean hasCacheVolume(String uuid, HostState state) throws StorageSystemException {
+  private static boolean hasCacheVolume(String uuid, LvmHostState state) throws StorageSystemException {
     var volume = state.report().volume(uuid);
-    return Planner.group(state, uuid)
+    return LvmPlanner.group(state, uuid)
         .flatMap(group -> volume.map(group::hasCacheVolume))
         .orElse(false);
   }
 
   /// @param keyFile a key file that must exist; null to use the recorded one
-  private PlanInputs toEncrypt(@Nullable String keyFile) throws StorageSystemException {
-    if (!reader.has(EncryptionPlans.TOOL)) {
-      return new PlanInputs(Map.of(), Set.of(EncryptionPlans.TOOL), Map.of());
+  private PlanInputs encryptionInputs(@Nullable String keyFile) throws StorageSystemException {
+    if (!reader.hasTool(EncryptionPlanner.TOOL)) {
+      return new PlanInputs(Map.of(), Set.of(EncryptionPlanner.TOOL), Map.of());
     }
     if (keyFile != null) {
-      Names.checkKeyFile(keyFile);
+      LvmNameValidator.checkKeyFile(keyFile);
       if (!host.run(HostCommand.of("test", "-s", keyFile)).succeeded()) {
         throw new NotFound(
             ("key file %s on %s is missing or empty; create one that only root can read:"
@@ -438,43 +438,43 @@ public final class LvmSystem implements StorageSystem {
     return PlanInputs.NONE;
   }
 
-  private Map<String, Content> probe(List<String> devices) throws StorageSystemException {
-    var contents = new HashMap<String, Content>();
+  private Map<String, VolumeContent> probe(List<String> devices) throws StorageSystemException {
+    var contents = new HashMap<String, VolumeContent>();
     for (var device : devices) {
-      Names.checkDevice(device);
+      LvmNameValidator.checkDevice(device);
       try {
         contents.put(device, reader.probe(device));
-      } catch (StorageSystemException.CommandFailed notThere) {
-        throw new NotFound("cannot poll %s: %s".formatted(device, notThere.getMessage()));
+      } catch (StorageSystemException.CommandFailed e) {
+        throw new NotFound("cannot poll %s: %s".formatted(device, e.getMessage()));
       }
     }
     return contents;
   }
 
-  private Map<String, String> backup(String backup) throws StorageSystemException {
-    Names.checkFile(backup);
+  private Map<String, String> readBackup(String backup) throws StorageSystemException {
+    LvmNameValidator.checkFile(backup);
     var result = host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
   /// Returns the programs that are needed to grow this file system but are not installed.
-  private Set<String> missing(String volume, HostState state) throws StorageSystemException {
+  private Set<String> missingGrowTools(String volume, LvmHostState state) throws StorageSystemException {
     var missing = new HashSet<String>();
     for (var tool : state.content(volume).map(LvmSystem::toolsToGrow).orElse(List.of())) {
-      if (!reader.has(tool)) {
+      if (!reader.hasTool(tool)) {
         missing.add(tool);
       }
     }
     return missing;
   }
 
-  private static List<String> toolsToGrow(Content content) {
+  private static List<String> toolsToGrow(VolumeContent content) {
     var tools = new ArrayList<>(List.of(content.type().equals("xfs") ? "xfs_growfs" : "resize2fs"));
     if (!content.mounted() && !content.type().equals("xfs")) {
       tools.add("e2fsck");
     }
     if (content.isEncrypted()) {
-      tools.add(EncryptionPlans.TOOL);
+      tools.add(EncryptionPlanner.TOOL);
     }
     return tools;
   }
@@ -487,12 +487,12 @@ public final class LvmSystem implements StorageSystem {
     }
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
-      var state = look(plan.change());
+      var state = readState(plan.change());
       var outcome = run(replan(plan, state), state, progress);
-      return backupPruner.removeAfter(outcome, group(plan, state));
+      return backupPruner.pruneAfter(outcome, group(plan, state));
     } finally {
       if (plan.change() instanceof Change.SetAutoExtend) {
-        reader.forgetSettings();
+        reader.invalidateSettings();
       }
     }
   }
@@ -506,25 +506,25 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @FunctionalInterface
-  private interface Action {
-    PlanOutcome run(PlanExecutor<Step> execution) throws StorageSystemException;
+  private interface ExecutionAction {
+    PlanOutcome run(PlanExecutor<LvmStep> execution) throws StorageSystemException;
   }
 
   private PlanOutcome runJournaled(
-      PlanJournalEntry<Step> entry, HostState state, ProgressMonitor progress, Action action)
+      PlanJournalEntry<LvmStep> entry, LvmHostState state, ProgressMonitor progress, ExecutionAction action)
       throws StorageSystemException {
     var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
-    var begun = stateCache.begin();
+    var begun = stateCache.beginChange();
     try {
       return action.run(new PlanExecutor<>(steps, journal, progress, entry));
     } finally {
-      stateCache.end(begun, steps.seen());
+      stateCache.endChange(begun, steps.finalState());
     }
   }
 
   /// Replans against the current state, so guards and preconditions are rechecked and only an
   /// identical plan runs.
-  private ExecutablePlan<Step> replan(Plan plan, HostState state) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> replan(Plan plan, LvmHostState state) throws StorageSystemException {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new StalePlan(
@@ -538,7 +538,7 @@ public final class LvmSystem implements StorageSystem {
     return draft;
   }
 
-  private static GroupRow group(Plan plan, HostState state) throws NotFound {
+  private static VolumeGroupRow group(Plan plan, LvmHostState state) throws NotFound {
     return state
         .report()
         .group(plan.pool())
@@ -553,9 +553,9 @@ public final class LvmSystem implements StorageSystem {
     var all = new ArrayList<>(journal.unfinished());
     var state = reader.readOutline();
     metadataSnapshots.releaseLeftovers(state);
-    openParts.releaseLeftovers();
+    mappingDevices.releaseLeftovers();
     cleanUpInspections();
-    for (var draft : leftClones(state)) {
+    for (var draft : orphanClonePlans(state)) {
       var id = new PlanId(draft.plan().id());
       all.add(new UnfinishedPlan(draft.plan(), id.timestamp(), 0));
     }
@@ -564,12 +564,12 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
-    boolean mayHaveLeftSomething =
+    boolean mayHaveLeftovers =
         seen.volumes().stream().anyMatch(volume -> volume.tags().contains(VolumeTags.VERIFY))
             || seen.pools().stream().anyMatch(pool -> metadataSnapshots.isMarked(pool.uuid()))
-            || openParts.isAnyMarked()
+            || mappingDevices.hasMarkers()
             || !inspections().isEmpty();
-    return mayHaveLeftSomething || !journal.unfinished().isEmpty() ? unfinishedPlans() : List.of();
+    return mayHaveLeftovers || !journal.unfinished().isEmpty() ? unfinishedPlans() : List.of();
   }
 
   /// Returns the ids of inspections that are running or were left by a killed process.
@@ -595,8 +595,8 @@ public final class LvmSystem implements StorageSystem {
   ///
   /// A clone may still be mounted by a killed process. It is listed anyway: removal unmounts it
   /// first, and finds any obstacle then.
-  private List<ExecutablePlan<Step>> leftClones(HostState state) throws StorageSystemException {
-    var drafts = new ArrayList<ExecutablePlan<Step>>();
+  private List<ExecutablePlan<LvmStep>> orphanClonePlans(LvmHostState state) throws StorageSystemException {
+    var drafts = new ArrayList<ExecutablePlan<LvmStep>>();
     for (var group : state.report().groups()) {
       for (var volume : group.volumes()) {
         var run = VolumeTags.planIdIn(volume.tags()).filter(PlanId::isValid);
@@ -607,9 +607,9 @@ public final class LvmSystem implements StorageSystem {
                 && isAbandoned(run.get());
         if (left) {
           var context =
-              new PlanContext(state, PlanInputs.NONE, rules, new PlanId(run.get()), group);
+              new LvmPlanContext(state, PlanInputs.NONE, rules, new PlanId(run.get()), group);
           var builder = new LvmPlanBuilder(name, context, new Change.Purge(volume.uuid()));
-          drafts.add(builder.removal(volume).build());
+          drafts.add(builder.addRemoval(volume).build());
         }
       }
     }
@@ -637,7 +637,7 @@ public final class LvmSystem implements StorageSystem {
         return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecutor::resume);
       }
       if (plan.change() instanceof Change.Purge(var clone)) {
-        return removeLeftClone(clone, progress);
+        return removeOrphanClone(clone, progress);
       }
       return PlanOutcome.alreadyFinished(plan.id());
     }
@@ -658,9 +658,9 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private PlanOutcome removeLeftClone(String clone, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome removeOrphanClone(String clone, ProgressMonitor progress) throws StorageSystemException {
     var state = reader.readOutline();
-    for (var draft : leftClones(state)) {
+    for (var draft : orphanClonePlans(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
         inspection(draft.plan().id()).removeLeftover();
         var context = planner.context(state, PlanInputs.NONE, clone, newId());
@@ -671,7 +671,7 @@ public final class LvmSystem implements StorageSystem {
         return execute(new Change.Purge(clone), progress);
       }
     }
-    throw PlanContext.noVolume(clone);
+    throw LvmPlanContext.volumeNotFound(clone);
   }
 
   private PlanOutcome execute(Change change, ProgressMonitor progress) throws StorageSystemException {
@@ -679,7 +679,7 @@ public final class LvmSystem implements StorageSystem {
     return run(draft(change, newId(), state), state, progress);
   }
 
-  private PlanOutcome run(ExecutablePlan<Step> draft, HostState state, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome run(ExecutablePlan<LvmStep> draft, LvmHostState state, ProgressMonitor progress) throws StorageSystemException {
     return runJournaled(
         PlanJournalEntry.begin(draft, clock.instant()), state, progress, PlanExecutor::run);
   }
@@ -702,15 +702,15 @@ public final class LvmSystem implements StorageSystem {
 
   private InspectionReport inspect(PlanId id, InspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
-    reader.forgetSettings();
+    reader.invalidateSettings();
     var context = context(request.snapshot(), id);
     var snapshot = context.volume(request.snapshot());
-    Guards.visible(snapshot);
-    Guards.isNotAPool(snapshot);
-    Guards.snapshotIsValid(snapshot);
+    LvmChangeValidator.requireVisible(snapshot);
+    LvmChangeValidator.requireNotPool(snapshot);
+    LvmChangeValidator.requireValidSnapshot(snapshot);
     IncompleteCopyValidator.check(snapshot.fullName(), snapshot.tags());
     if (snapshot.isThin()) {
-      var clone = makeClone(context, snapshot, progress);
+      var clone = createClone(context, snapshot, progress);
       try {
         return inspectDevice(context, snapshot, request, progress);
       } finally {
@@ -724,30 +724,30 @@ public final class LvmSystem implements StorageSystem {
     return inspectDevice(context, snapshot, request, progress);
   }
 
-  private PlanContext context(String volume, PlanId id) throws StorageSystemException {
+  private LvmPlanContext context(String volume, PlanId id) throws StorageSystemException {
     return planner.context(reader.readOutline(), PlanInputs.NONE, volume, id);
   }
 
-  private String makeClone(PlanContext seen, VolumeRow snapshot, ProgressMonitor progress)
+  private String createClone(LvmPlanContext seen, LogicalVolumeRow snapshot, ProgressMonitor progress)
       throws StorageSystemException {
     try (var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       var context = context(snapshot.uuid(), seen.id());
-      var draft = InspectionPlans.cloneOf(name, context, context.volume(snapshot.uuid()));
+      var draft = InspectionClonePlanner.planClone(name, context, context.volume(snapshot.uuid()));
       return run(draft, context.host(), progress).volumes().getFirst();
     }
   }
 
-  private void removeClone(PlanContext seen, String clone) throws StorageSystemException {
-    var waiting = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
+  private void removeClone(LvmPlanContext seen, String clone) throws StorageSystemException {
+    var retries = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
     try (var _ = DeferredInterrupt.begin();
         var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {
           execute(new Change.Purge(clone), ProgressMonitor.none());
           return;
-        } catch (StorageSystemException.Busy looked) {
-          if (!waiting.awaitNextAttempt()) {
-            throw looked;
+        } catch (StorageSystemException.Busy busy) {
+          if (!retries.awaitNextAttempt()) {
+            throw busy;
           }
         }
       }
@@ -756,13 +756,13 @@ public final class LvmSystem implements StorageSystem {
 
   /// Inspects the writable clone of a thin snapshot, or a classic snapshot itself, read-only.
   private InspectionReport inspectDevice(
-      PlanContext context, VolumeRow snapshot, InspectionRequest request, ProgressMonitor progress)
+      LvmPlanContext context, LogicalVolumeRow snapshot, InspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     boolean isClone = snapshot.isThin();
     var device =
-        context.device(isClone ? InspectionPlans.cloneName(context.id()) : snapshot.name());
+        context.device(isClone ? InspectionClonePlanner.cloneName(context.id()) : snapshot.name());
     var inspection = inspection(context.id().text());
-    DeviceInspection.KeyFile key = () -> EncryptionPlans.keyFileOf(context, snapshot);
+    DeviceInspector.KeyFileResolver key = () -> EncryptionPlanner.keyFileOf(context, snapshot);
     var sectorBytes = VolumeTags.sectorSizeIn(snapshot.tags());
     if (!isClone || sectorBytes.isEmpty()) {
       return inspection.inspect(device, key, isClone, request, progress);
@@ -775,7 +775,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private DeviceInspection inspection(String id) {
-    return new DeviceInspection(host, rules.runtimeDirectory().resolve(id));
+  private DeviceInspector inspection(String id) {
+    return new DeviceInspector(host, rules.runtimeDirectory().resolve(id));
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.SimulatedHost.Lv;
+import io.lumeo.lvm.SimulatedHost.LogicalVolume;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -42,7 +42,7 @@ class EncryptionTest {
             "host",
             host,
             directory,
-            DriverRules.defaults(),
+            LvmDriverConfig.defaults(),
             InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z")),
             new Random(42));
   }
@@ -60,7 +60,7 @@ class EncryptionTest {
   }
 
   @Test
-  void whatAPlanHasMadeItEncryptsAndUnlocks() throws StorageSystemException {
+  void encryptsAndUnlocksANewVolume() throws StorageSystemException {
     var pool = host.pool("pool", 200);
     assertThat(apply(new Change.CreateVolume(pool.uuid, "my-own", 100 * MIB, none(), KEY)))
         .isEqualTo(Result.DONE);
@@ -77,14 +77,14 @@ class EncryptionTest {
   }
 
   @Test
-  void aThickVolumeTellsNobodyWhichOfItsBlocksAreFree() throws StorageSystemException {
+  void aThickVolumeIsUnlockedWithoutDiscards() throws StorageSystemException {
     apply(new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY));
     assertThat(ran().getLast()).startsWith("cryptsetup open --type luks --key-file");
   }
 
   /// LVM did not wipe the old content, or another process wrote first.
   @Test
-  void nothingIsEncryptedOverWhatIsThere() {
+  void neverEncryptsOverExistingData() {
     var change = new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY);
     host.newVolumesHold = "ext4";
     assertThatThrownBy(() -> apply(change))
@@ -94,12 +94,12 @@ class EncryptionTest {
     assertThat(host.volumes).isEmpty();
   }
 
-  private Lv secret(String type) {
+  private LogicalVolume secret(String type) {
     return host.thick("secret", 50).encrypted(type, "/secret").tagged(VolumeTags.keyFile(KEY));
   }
 
   @Test
-  void whatShowsItUnlockedGrowsBetweenVolumeAndFileSystem() throws StorageSystemException {
+  void resizesTheMappingBeforeTheFileSystem() throws StorageSystemException {
     var ext = secret("ext4");
     assertThat(apply(extend(ext, 400))).isEqualTo(Result.DONE);
     assertThat(ran())
@@ -110,25 +110,25 @@ class EncryptionTest {
     assertThat(apply(extend(ext, 400))).isEqualTo(Result.UNCHANGED);
   }
 
-  private static Change extend(Lv lv, long mib) {
+  private static Change extend(LogicalVolume lv, long mib) {
     return new Change.ExtendVolume(lv.uuid, mib * MIB, FileSystemResize.GROW);
   }
 
   @Test
-  void eachHalfOfAGrowthIsFinishedByItself() throws StorageSystemException {
+  void finishesEachPartialGrowth() throws StorageSystemException {
     var xfs = secret("xfs");
     xfs.extents = 60;
     assertThat(apply(new Change.GrowFileSystem(xfs.uuid))).isEqualTo(Result.DONE);
     assertThat(ran()).hasSize(2);
     host.changes.clear();
     xfs.extents = 70;
-    xfs.shownBytes = xfs.room();
+    xfs.shownBytes = xfs.capacity();
     assertThat(apply(new Change.GrowFileSystem(xfs.uuid))).isEqualTo(Result.DONE);
     assertThat(ran()).containsExactly("xfs_growfs /secret");
   }
 
   @Test
-  void itIsSeenHowFullItIsAndWhetherItIsLocked() throws StorageSystemException {
+  void reportsUsageAndLockState() throws StorageSystemException {
     var secret = secret("ext4");
     host.thick("other", 50).with("crypto_LUKS", "");
     var volume = system.inventory().volume("vg/secret").orElseThrow();
@@ -137,14 +137,14 @@ class EncryptionTest {
     assertThat(volume.fileSystem().usage()).isNotNull();
     assertThat(system.inventory().volume("vg/other").orElseThrow().fileSystem().isLocked())
         .isTrue();
-    assertThat(system.checkup().state().contents().get(secret.uuid).sizeBytes())
+    assertThat(system.readHealthCheck().state().contents().get(secret.uuid).sizeBytes())
         .as("with the header, as no growth was cut")
         .isEqualTo(200 * MIB);
     assertThat(volume.supports(StorageCapability.TRIM)).isFalse();
   }
 
   @Test
-  void whoSaysWhereTheKeyIsSaysItOnce() throws StorageSystemException {
+  void remembersTheKeyFile() throws StorageSystemException {
     var lv = host.thick("secret", 50).with("crypto_LUKS", "");
     lv.inside = "ext4";
     assertThat(apply(new Change.Unlock(lv.uuid, KEY))).isEqualTo(Result.DONE);
@@ -169,7 +169,7 @@ class EncryptionTest {
   }
 
   @Test
-  void aSnapshotIsLookedIntoWithItsKeyAndNothingStaysUnlocked() throws StorageSystemException {
+  void inspectsASnapshotWithItsKeyAndLocksItAgain() throws StorageSystemException {
     var snapshot = snapshot();
     host.named("home").tagged(VolumeTags.keyFile(KEY));
     assertThat(system.inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
@@ -181,7 +181,7 @@ class EncryptionTest {
   }
 
   @Test
-  void ofASnapshotWhoseKeyNobodyKnowsNothingIsSaid() {
+  void cannotInspectWithoutAKeyFile() {
     var snapshot = snapshot();
     assertThatThrownBy(() -> system.inspect(request(snapshot), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unsupported.class)
@@ -192,7 +192,7 @@ class EncryptionTest {
 
   /// The origin, which has the key tag, is on another host.
   @Test
-  void whereTheKeyOfACopyIsWasSaidOfAnother() throws StorageSystemException {
+  void aCopyUsesTheKeyFileOfAnotherCopy() throws StorageSystemException {
     var night = snapshot().tagged(VolumeTags.copy("n"), VolumeTags.origin("far"));
     host.thin("before", "pool", 50)
         .tagged(VolumeTags.copy("b"), VolumeTags.origin("far"), VolumeTags.keyFile(KEY));
@@ -200,7 +200,7 @@ class EncryptionTest {
     assertThat(ran()).anyMatch(line -> line.contains("--key-file " + KEY));
   }
 
-  private Lv snapshot() {
+  private LogicalVolume snapshot() {
     host.pool("pool", 200);
     host.thin("home", "pool", 50).encrypted("ext4", "/home");
     var snapshot = host.thin("night", "pool", 50).with("crypto_LUKS", "").of("home");
@@ -208,12 +208,12 @@ class EncryptionTest {
     return snapshot;
   }
 
-  private static InspectionRequest request(Lv snapshot) {
+  private static InspectionRequest request(LogicalVolume snapshot) {
     return new InspectionRequest(snapshot.uuid, true, List.of(), Map.of(), List.of(), null);
   }
 
   @Test
-  void theKernelSaysWhatIsUnlocked() {
+  void parsesCryptMappings() {
     var tables =
         """
         vg-a-crypt: 0 172032 crypt aes-xts-plain64 :64:logon:cryptsetup:73784419-d0 0 254:4 32768

@@ -2,8 +2,8 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.lvm.inventory.HostState;
-import io.lumeo.lvm.inventory.InventoryMapping;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -83,8 +83,8 @@ public final class ExampleHost {
       vgchange -q -ay --activationmode partial half
       """;
 
-  public static void check(HostState state) {
-    var inventory = InventoryMapping.of("example", state);
+  public static void check(LvmHostState state) {
+    var inventory = LvmInventoryMapper.of("example", state);
     checkPools(inventory);
     checkThick(inventory, state);
     checkThin(inventory);
@@ -134,7 +134,7 @@ public final class ExampleHost {
     assertThat(pool.autoExtend()).as("LVM's default is off").isNull();
   }
 
-  private static void checkThick(Inventory inventory, HostState state) {
+  private static void checkThick(Inventory inventory, LvmHostState state) {
     var data = inventory.volume("main/my-data").orElseThrow();
     assertThat(data.kind()).isEqualTo(Volume.Kind.THICK);
     assertThat(data.sizeBytes()).isEqualTo(48 * MIB);
@@ -218,8 +218,8 @@ public final class ExampleHost {
         .containsExactly("/dev/ubdf");
   }
 
-  public static void checkSamples(HostState state, List<UsageSample> samples) {
-    var inventory = InventoryMapping.of("example", state);
+  public static void checkSamples(LvmHostState state, List<UsageSample> samples) {
+    var inventory = LvmInventoryMapper.of("example", state);
     var pool = inventory.pool("pool").orElseThrow();
     assertThat(samples).filteredOn(sample -> sample.uuid().equals(pool.uuid())).hasSize(1);
     var sample = samples.stream().filter(s -> s.uuid().equals(pool.uuid())).findFirst();

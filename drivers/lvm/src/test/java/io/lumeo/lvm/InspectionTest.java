@@ -47,11 +47,11 @@ class InspectionTest {
 
   @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
-  private final FilesInside inside = new FilesInside(host);
+  private final FakeFileHost inside = new FakeFileHost(host);
 
   private LvmSystem system() {
     return new LvmSystem(
-        "host", inside, directory, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(3));
+        "host", inside, directory, LvmDriverConfig.defaults(), InstantSource.fixed(NOW), new Random(3));
   }
 
   private static InspectionRequest request(String snapshot, @Nullable Path copyTo) {
@@ -65,7 +65,7 @@ class InspectionTest {
   }
 
   @Test
-  void aThinSnapshotIsLookedIntoThroughACloneThatIsGoneAfterwards() throws StorageSystemException {
+  void inspectsAThinSnapshotThroughATemporaryClone() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
     var found = system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
@@ -92,12 +92,12 @@ class InspectionTest {
 
   @Test
   void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageSystemException {
-    var sums = new TreeMap<String, String>();
+    var checksums = new TreeMap<String, String>();
     Stream.of("absolute", "device", "loop", "out", "rotten", "up/other")
-        .forEach(name -> sums.put("leads/" + name, "ab12"));
+        .forEach(name -> checksums.put("leads/" + name, "ab12"));
     var request =
         new InspectionRequest(
-            thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), directory);
+            thinSnapshot("ext4").uuid, false, List.of(), checksums, List.of("leads/device"), directory);
     assertThat(system().inspect(request, ProgressMonitor.none()).checks())
         .extracting(CheckOutcome::detail)
         .containsExactly(
@@ -153,7 +153,7 @@ class InspectionTest {
   }
 
   @Test
-  void aFileIsNotMissedWhileItMayBeWhereNobodyCanLook() throws StorageSystemException {
+  void aFileIsNotMissingIfAPartitionIsUnreadable() throws StorageSystemException {
     var found = inspectDisk("vfat", "ext4", "LVM2_member");
     assertThat(found.verdict()).isEqualTo(PASSED);
     assertThat(found.checks())
@@ -186,7 +186,7 @@ class InspectionTest {
     "FAILED, '', e2fsck, 4, Pass 1: Checking inodes",
     "FAILED, ext4, mount -t ext4, 32, mount: Structure needs cleaning"
   })
-  void damageIsToldFromWhatTheHostCannotJudge(
+  void distinguishesDamageFromHostLimitations(
       Verdict verdict, String type, String command, int exit, String output) throws StorageSystemException {
     var request =
         new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
@@ -200,7 +200,7 @@ class InspectionTest {
     "FAILED, 0, Warning: skipping journal recovery",
     "FAILED, 4, Filesystem still has errors"
   })
-  void whatTheKernelRefusesIsDamagedUnlessItsCheckerFindsAllOfItSound(
+  void aMountFailureIsDamageUnlessTheCheckerPasses(
       Verdict verdict, int exit, String output) throws StorageSystemException {
     var request =
         new InspectionRequest(
@@ -212,7 +212,7 @@ class InspectionTest {
     assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
   }
 
-  private SimulatedHost.Lv thinSnapshot(String type) {
+  private SimulatedHost.LogicalVolume thinSnapshot(String type) {
     host.pool("pool", 200);
     host.thin("home", "pool", 10).with(type, "/home");
     var snapshot = host.thin("snap", "pool", 10).with(type, "");
@@ -228,7 +228,7 @@ class InspectionTest {
   }
 
   @Test
-  void anXfsIsMountedBesideItsTwin() throws StorageSystemException {
+  void mountsXfsDespiteADuplicateUuid() throws StorageSystemException {
     var found =
         system()
             .inspect(
@@ -279,7 +279,7 @@ class InspectionTest {
   }
 
   @Test
-  void whatCannotBeMountedOrIsNotKnownDoesNotPass() throws StorageSystemException {
+  void unmountableOrUnknownContentDoesNotPass() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.answer(
         "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
@@ -298,7 +298,7 @@ class InspectionTest {
     inside.dieAt("e2fsck");
     var first = system();
     assertThatThrownBy(() -> first.inspect(request(snapshot.uuid, null), ProgressMonitor.none()))
-        .isInstanceOf(SimulatedHost.Killed.class);
+        .isInstanceOf(SimulatedHost.SimulatedCrash.class);
     // Recreate the clone, as if the process had been killed before cleanup.
     var clone =
         host.thin("lumeo-verify-left", "pool", 10)
@@ -320,7 +320,7 @@ class InspectionTest {
 
   /// An agent probes all volumes of a host, including this one.
   @Test
-  void aCloneThatSomebodyHasOpenForAMomentGoesAllTheSame() throws StorageSystemException {
+  void removesABrieflyOpenClone() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.whenItRuns(
         "rmdir",
@@ -334,7 +334,7 @@ class InspectionTest {
     nothingIsLeft();
   }
 
-  private SimulatedHost.Lv inspected() {
+  private SimulatedHost.LogicalVolume inspected() {
     return host.volumes.values().stream()
         .filter(lv -> lv.name.startsWith("lumeo-verify-"))
         .findFirst()
@@ -342,7 +342,7 @@ class InspectionTest {
   }
 
   @Test
-  void theCloneOfAnInspectionThatAnotherProcessIsAtIsNotLeftBehind() throws StorageSystemException {
+  void theCloneOfARunningInspectionIsNotALeftover() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     var left = new ArrayList<UnfinishedPlan>();
     inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinishedPlans()));
@@ -354,7 +354,7 @@ class InspectionTest {
   }
 
   @Test
-  void whatIsNoSnapshotIsNotLookedInto() {
+  void rejectsANonSnapshot() {
     var data = host.thick("data", 10).with("ext4", "/data");
     assertThatThrownBy(() -> system().inspect(request(data.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unsupported.class);
@@ -367,7 +367,7 @@ class InspectionTest {
   }
 
   /// A host with a few files in every file system.
-  private static final class FilesInside implements CommandRunner {
+  private static final class FakeFileHost implements CommandRunner {
     /// The letter of each one's type, then the target of a link.
     private static final Map<String, String> FILES =
         Map.ofEntries(
@@ -387,16 +387,16 @@ class InspectionTest {
     private final List<String> ran = new ArrayList<>();
     private final List<String> existing = new ArrayList<>();
     private final Map<String, CommandResult> answers = new TreeMap<>();
-    private final Map<String, Meanwhile> meanwhile = new TreeMap<>();
+    private final Map<String, ConcurrentAction> meanwhile = new TreeMap<>();
     private String deadly = "never";
     private List<String> partitions = List.of();
 
     /// An action that runs concurrently with a program.
-    private interface Meanwhile {
-      void happens() throws StorageSystemException;
+    private interface ConcurrentAction {
+      void run() throws StorageSystemException;
     }
 
-    FilesInside(CommandRunner commands) {
+    FakeFileHost(CommandRunner commands) {
       this.commands = commands;
     }
 
@@ -408,7 +408,7 @@ class InspectionTest {
       answers.put(beginning, result);
     }
 
-    void whenItRuns(String program, Meanwhile what) {
+    void whenItRuns(String program, ConcurrentAction what) {
       meanwhile.put(program, what);
     }
 
@@ -435,12 +435,12 @@ class InspectionTest {
       var mounting = mount < 0 ? "" : "mount -t " + a.get(mount + 2);
       var line = String.join(" ", inside);
       if (line.contains(deadly)) {
-        throw new SimulatedHost.Killed();
+        throw new SimulatedHost.SimulatedCrash();
       }
       var other = meanwhile.remove(inside.getFirst());
       if (other != null) {
         try {
-          other.happens();
+          other.run();
         } catch (StorageSystemException e) {
           throw new AssertionError(e);
         }
@@ -454,7 +454,7 @@ class InspectionTest {
       var path = inside.getLast();
       var files = inside.stream().filter(FILES::containsKey);
       return switch (inside.getFirst()) {
-        case "find" -> mount < 0 ? usual : output(files.map(FilesInside::entry));
+        case "find" -> mount < 0 ? usual : output(files.map(FakeFileHost::entry));
         case "sha256sum" ->
             output(files.filter(file -> !file.endsWith("rotten")).map("ab12  %s\n"::formatted));
         case "test" -> exit(inside.contains("-d") || existing.contains(path) ? 0 : 1);

@@ -27,7 +27,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /// An in-memory host with one volume group. It simulates the observed behavior of LVM and the file
 /// system tools, and knows nothing of plans.
 ///
-/// A [Trouble] makes the n-th command fail, hang, be killed or print garbage.
+/// A [InjectedFault] makes the n-th command fail, hang, be killed or print garbage.
 public final class SimulatedHost implements CommandRunner {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
@@ -36,9 +36,9 @@ public final class SimulatedHost implements CommandRunner {
   public static final String GROUP_UUID = "GroupU-0000-0000-0000-0000-0000-000001";
 
   /// A failure mode of a command.
-  public enum Trouble {
+  public enum InjectedFault {
     FAILS,
-    FAILS_HAVING_DONE_IT,
+    FAILS_AFTER_EFFECT,
     HANGS,
     HANGS_HAVING_DONE_IT,
     HANGS_IN_THE_KERNEL,
@@ -51,11 +51,11 @@ public final class SimulatedHost implements CommandRunner {
   }
 
   /// Simulates the death of the process that runs the plan.
-  public static final class Killed extends Error {
+  public static final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;
   }
 
-  public static final class Lv {
+  public static final class LogicalVolume {
     public final String uuid;
     public String name;
     public long extents;
@@ -113,20 +113,20 @@ public final class SimulatedHost implements CommandRunner {
     }
 
     /// Renames the volume externally.
-    public Lv called(String other) {
+    public LogicalVolume called(String other) {
       name = other;
       return this;
     }
 
     /// Unmounts the volume.
-    public Lv unmounted() {
+    public LogicalVolume unmounted() {
       mount = "";
       open = false;
       return this;
     }
 
     /// Its file system has an error on record, or has none any more: it does not grow with one.
-    public Lv damaged(boolean isDamaged) {
+    public LogicalVolume damaged(boolean isDamaged) {
       damaged = isDamaged;
       return this;
     }
@@ -137,20 +137,20 @@ public final class SimulatedHost implements CommandRunner {
     }
 
     /// It is a snapshot of that volume, skipped at activation as LVM makes them.
-    public Lv of(String volume) {
+    public LogicalVolume of(String volume) {
       skip = true;
       origin = volume;
       return this;
     }
 
-    Lv(String uuid, String name, String kind, long extents) {
+    LogicalVolume(String uuid, String name, String kind, long extents) {
       this.uuid = uuid;
       this.name = name;
       this.kind = kind;
       this.extents = extents;
     }
 
-    public Lv with(String type, String mountPoint) {
+    public LogicalVolume with(String type, String mountPoint) {
       content = type;
       contentBytes = extents * EXTENT;
       mount = mountPoint;
@@ -159,18 +159,18 @@ public final class SimulatedHost implements CommandRunner {
     }
 
     /// Encrypted and unlocked, as Lumeo does it.
-    public Lv encrypted(String type, String mountPoint) {
+    public LogicalVolume encrypted(String type, String mountPoint) {
       with("crypto_LUKS", mountPoint);
       inside = type;
       unlockedAs = "vg-" + name + "-crypt";
       open = true;
-      shownBytes = room();
+      shownBytes = capacity();
       contentBytes = shownBytes;
       return this;
     }
 
     /// The space available to a file system, after any 16 MiB LUKS header.
-    long room() {
+    long capacity() {
       return extents * EXTENT - (content.equals("crypto_LUKS") ? 16 << 20 : 0);
     }
 
@@ -187,13 +187,13 @@ public final class SimulatedHost implements CommandRunner {
       return unlockedAs.isEmpty() ? content : inside;
     }
 
-    public Lv tagged(String... more) {
+    public LogicalVolume tagged(String... more) {
       tags.addAll(List.of(more));
       return this;
     }
   }
 
-  public final Map<String, Lv> volumes = new LinkedHashMap<>();
+  public final Map<String, LogicalVolume> volumes = new LinkedHashMap<>();
   public final Map<String, Long> devices = new TreeMap<>();
   public final Map<String, String> files = new TreeMap<>();
   private final Set<String> directories = new TreeSet<>();
@@ -224,7 +224,7 @@ public final class SimulatedHost implements CommandRunner {
   private Consumer<List<String>> beforeChange = arguments -> {};
   private int uuids;
   private int countdown = -1;
-  private @Nullable Trouble trouble;
+  private @Nullable InjectedFault fault;
 
   public SimulatedHost() {
     devices.put("/dev/sda", 1000L);
@@ -236,8 +236,8 @@ public final class SimulatedHost implements CommandRunner {
   }
 
   /// Injects a fault into the n-th command from now.
-  public void inject(Trouble what, int commandsFromNow) {
-    trouble = what;
+  public void inject(InjectedFault what, int commandsFromNow) {
+    fault = what;
     countdown = commandsFromNow;
   }
 
@@ -245,39 +245,39 @@ public final class SimulatedHost implements CommandRunner {
     countdown = -1;
   }
 
-  public Lv add(String name, String kind, long extents) {
-    var lv = new Lv("Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
+  public LogicalVolume add(String name, String kind, long extents) {
+    var lv = new LogicalVolume("Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
     volumes.put(lv.uuid, lv);
     return lv;
   }
 
-  public Lv thick(String name, long extents) {
+  public LogicalVolume thick(String name, long extents) {
     return add(name, "linear", extents);
   }
 
-  public Lv pool(String name, long extents) {
+  public LogicalVolume pool(String name, long extents) {
     var pool = add(name, "thin-pool", extents);
     pool.metadataExtents = 4;
     return pool;
   }
 
-  public Lv thin(String name, String pool, long extents) {
+  public LogicalVolume thin(String name, String pool, long extents) {
     var lv = add(name, "thin", extents);
     lv.pool = pool;
     return lv;
   }
 
-  public Lv classic(String name, String origin, long extents) {
+  public LogicalVolume classic(String name, String origin, long extents) {
     var lv = add(name, "snapshot", extents);
     lv.origin = origin;
     return lv;
   }
 
-  public Lv named(String name) {
+  public LogicalVolume named(String name) {
     return find(name).orElseThrow(() -> new AssertionError("no volume " + name));
   }
 
-  public Optional<Lv> find(String name) {
+  public Optional<LogicalVolume> find(String name) {
     return volumes.values().stream().filter(lv -> lv.name.equals(name)).findFirst();
   }
 
@@ -306,11 +306,11 @@ public final class SimulatedHost implements CommandRunner {
   /// Whether a volume is larger than the file system on it.
   public boolean isHalfGrown() {
     return volumes.values().stream()
-        .anyMatch(lv -> lv.hasFileSystem() && lv.contentBytes < lv.room());
+        .anyMatch(lv -> lv.hasFileSystem() && lv.contentBytes < lv.capacity());
   }
 
   /// Removes a volume externally.
-  public void lose(Lv lv) {
+  public void lose(LogicalVolume lv) {
     volumes.remove(lv.uuid);
   }
 
@@ -345,18 +345,18 @@ public final class SimulatedHost implements CommandRunner {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    requireHelped(command);
+    requireAllowlisted(command);
     var arguments = command.arguments();
     boolean hasMany = List.of("lvm", "dmsetup").contains(arguments.getFirst());
     programs.add(String.join(" ", arguments.subList(0, hasMany ? 2 : 1)));
     boolean now = countdown == 0;
     countdown = countdown < 0 ? countdown : countdown - 1;
-    if (!now || trouble == null) {
+    if (!now || fault == null) {
       return execute(command);
     }
-    return switch (trouble) {
+    return switch (fault) {
       case FAILS -> failed("  Something is wrong.");
-      case FAILS_HAVING_DONE_IT -> {
+      case FAILS_AFTER_EFFECT -> {
         execute(command);
         yield failed("  Something is wrong.");
       }
@@ -373,18 +373,18 @@ public final class SimulatedHost implements CommandRunner {
       }
       case NOT_STARTED -> throw new HostCommandException.NotStarted(command + " could not be started");
       case GARBAGE -> ok("\u0000\u001b[31m{\"report\": [garbage");
-      case KILLS_US -> throw new Killed();
+      case KILLS_US -> throw new SimulatedCrash();
       case KILLS_US_HAVING_DONE_IT -> {
         execute(command);
-        throw new Killed();
+        throw new SimulatedCrash();
       }
     };
   }
 
   /// Checks that the helper's allowlist accepts a driver command, with the helper's directories in
   /// place of the test's. User programs and copies out of a snapshot are exempt.
-  private static void requireHelped(HostCommand command) {
-    var words =
+  private static void requireAllowlisted(HostCommand command) {
+    var argv =
         command.arguments().stream()
             .map(word ->
                 word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", CommandAllowlist.BACKUP_DIRECTORY)
@@ -392,15 +392,15 @@ public final class SimulatedHost implements CommandRunner {
             .toList();
     var helped =
         new HostCommand(
-            words,
+            argv,
             command.timeout(),
             command.outputLimitBytes(),
             command.input(),
             command.environment(),
             command.binary(),
             command.streams());
-    var program = words.getFirst();
-    boolean isOwn = program.startsWith("/") || words.contains("cp") || words.contains("test");
+    var program = argv.getFirst();
+    boolean isOwn = program.startsWith("/") || argv.contains("cp") || argv.contains("test");
     if (!isOwn && !CommandAllowlist.allows(helped)) {
       throw new AssertionError("the helper does not run this, see Allowlist: " + helped);
     }
@@ -495,7 +495,7 @@ public final class SimulatedHost implements CommandRunner {
         .collect(Collectors.joining());
   }
 
-  private static int minor(Lv lv) {
+  private static int minor(LogicalVolume lv) {
     return 100 + Integer.parseInt(lv.uuid.replaceAll(".*-0*", ""));
   }
 
@@ -514,7 +514,7 @@ public final class SimulatedHost implements CommandRunner {
     return cryptsetup(a, lv.get());
   }
 
-  private CommandResult cryptsetup(List<String> a, Lv lv) {
+  private CommandResult cryptsetup(List<String> a, LogicalVolume lv) {
     if (a.contains("--test-passphrase")) {
       return ok("");
     }
@@ -529,13 +529,13 @@ public final class SimulatedHost implements CommandRunner {
       case "open" -> {
         lv.unlockedAs = a.getLast();
         lv.open = true;
-        lv.shownBytes = lv.room();
+        lv.shownBytes = lv.capacity();
       }
       case "resize" -> {
         if (!a.contains("--key-file")) {
           return failed(1, "Nothing to read on input.");
         }
-        lv.shownBytes = lv.room();
+        lv.shownBytes = lv.capacity();
       }
       case "close" -> {
         lv.unlockedAs = "";
@@ -586,7 +586,7 @@ public final class SimulatedHost implements CommandRunner {
     return ok(JSON.objectNode().set("filesystems", mounts).toString());
   }
 
-  private static String device(Lv lv) {
+  private static String device(LogicalVolume lv) {
     return "/dev/" + GROUP + "/" + lv.name;
   }
 
@@ -674,7 +674,7 @@ public final class SimulatedHost implements CommandRunner {
         if (lv.damaged) {
           return failed(1, a.getFirst() + ": Please run 'e2fsck -fy %s' first.".formatted(place));
         }
-        lv.contentBytes = lv.unlockedAs.isEmpty() ? lv.room() : lv.shownBytes;
+        lv.contentBytes = lv.unlockedAs.isEmpty() ? lv.capacity() : lv.shownBytes;
         return ok("grown");
       }
     }
@@ -748,7 +748,7 @@ public final class SimulatedHost implements CommandRunner {
     return devices.values().stream().mapToLong(Long::longValue).sum() - used;
   }
 
-  private CommandResult noRoom(long needed) {
+  private CommandResult noSpace(long needed) {
     return failed(
         "  Insufficient free space: %d extents needed, but only %d available"
             .formatted(needed, free()));
@@ -788,11 +788,11 @@ public final class SimulatedHost implements CommandRunner {
     boolean thin = a.contains("-T") || (a.contains("-s") && !a.contains("-l"));
     long extents = a.contains("-l") ? Long.parseLong(option(a, "-l")) : 0;
     if (!thin && extents > free()) {
-      return noRoom(extents);
+      return noSpace(extents);
     }
     change(a);
     sequence++;
-    Lv made;
+    LogicalVolume made;
     if (a.contains("-T")) {
       made = thin(name, bare(a.getLast()), extentsOf(option(a, "-V")));
     } else if (a.contains("-s")) {
@@ -834,7 +834,7 @@ public final class SimulatedHost implements CommandRunner {
       return failed("  Snapshot origin volumes can be resized only while inactive");
     }
     if (!lv.kind.equals("thin") && extents - lv.extents > free()) {
-      return noRoom(extents - lv.extents);
+      return noSpace(extents - lv.extents);
     }
     change(a);
     sequence++;
@@ -842,7 +842,7 @@ public final class SimulatedHost implements CommandRunner {
     return ok("");
   }
 
-  private static boolean isClassicOf(Lv snapshot, Lv origin) {
+  private static boolean isClassicOf(LogicalVolume snapshot, LogicalVolume origin) {
     return snapshot.kind.equals("snapshot") && snapshot.origin.equals(origin.name);
   }
 
@@ -929,7 +929,7 @@ public final class SimulatedHost implements CommandRunner {
     return ok("");
   }
 
-  private void endMerge(Lv origin, String kind) {
+  private void endMerge(LogicalVolume origin, String kind) {
     boolean ended =
         volumes
             .values()
@@ -1052,7 +1052,7 @@ public final class SimulatedHost implements CommandRunner {
     return devices.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  private void row(Lv lv, ArrayNode lvs, ArrayNode segs) {
+  private void row(LogicalVolume lv, ArrayNode lvs, ArrayNode segs) {
     boolean classicOrigin = volumes.values().stream().anyMatch(s -> isClassicOf(s, lv));
     var origin = find(lv.origin);
     lvs.add(
@@ -1104,13 +1104,13 @@ public final class SimulatedHost implements CommandRunner {
             .put("seg_monitor", lv.monitored ? "monitored" : ""));
   }
 
-  private static String devices(Lv lv) {
+  private static String devices(LogicalVolume lv) {
     return lv.kind.startsWith("raid")
         ? "%1$s_rimage_0(0),%1$s_rimage_1(0)".formatted(lv.name)
         : "/dev/sda(%d)".formatted(lv.place);
   }
 
-  private static long chunk(Lv lv) {
+  private static long chunk(LogicalVolume lv) {
     return switch (lv.kind) {
       case "thin-pool" -> 64 << 10;
       case "snapshot" -> lv.chunkBytes;
@@ -1118,7 +1118,7 @@ public final class SimulatedHost implements CommandRunner {
     };
   }
 
-  private static String letters(Lv lv) {
+  private static String letters(LogicalVolume lv) {
     if (lv.merging) {
       return "Owi-ao----";
     }
@@ -1137,7 +1137,7 @@ public final class SimulatedHost implements CommandRunner {
     };
   }
 
-  private static String role(Lv lv, boolean classicOrigin) {
+  private static String role(LogicalVolume lv, boolean classicOrigin) {
     if (lv.kind.equals("spare")) {
       return "private,pool,spare";
     }

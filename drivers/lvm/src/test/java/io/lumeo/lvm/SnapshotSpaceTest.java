@@ -53,15 +53,15 @@ class SnapshotSpaceTest {
     lvm =
         new LvmSystem(
             "here",
-            new Thin(),
+            new FakeThinTools(),
             directory,
-            DriverRules.defaults(),
+            LvmDriverConfig.defaults(),
             () -> Instant.parse("2026-03-01T12:00:00Z"),
             new Random(1));
   }
 
   /// The simulated host, and the programs that read the metadata of thin pools.
-  private final class Thin implements CommandRunner {
+  private final class FakeThinTools implements CommandRunner {
     @Override
     public String host() {
       return host.host();
@@ -109,7 +109,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void aSnapshotHoldsWhatIsItsAloneAndWhatNothingNewerHas() throws StorageSystemException {
+  void countsExclusiveAndSupersededBlocks() throws StorageSystemException {
     assertThat(lvm.snapshotSpace(uuid("pool")))
         .containsExactly(new SnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
     assertThat(asked.getFirst()).isEqualTo("dmsetup message vg-pool-tpool 0 reserve_metadata_snap");
@@ -120,7 +120,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatDeletingAnyVolumeWouldFreeIsCounted() throws StorageSystemException {
+  void countsExclusiveBytesOfAnyVolume() throws StorageSystemException {
     var thick = host.thick("thick", 10).uuid;
     var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
     assertThat(lvm.exclusiveBytes(expected.keySet(), ProgressMonitor.none())).isEqualTo(expected);
@@ -128,7 +128,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void theMetadataAreLetGoOfWhenAProgramFails() throws StorageSystemException {
+  void releasesTheMetadataSnapshotOnFailure() throws StorageSystemException {
     failing = "thin_ls";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("thin_ls");
@@ -141,7 +141,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatAKilledProcessLeftIsLetGoOfAndWhatIsAnothersIsNot() throws Exception {
+  void releasesOnlyItsOwnLeftoverReservation() throws Exception {
     var pool = uuid("pool");
     held = true;
     assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("busy");
@@ -154,7 +154,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatAKilledProcessLeftIsLetGoOfAtTheNextStartThoughNoSnapshotIsThere() throws Exception {
+  void releasesALeftoverAtStartupWithoutSnapshots() throws Exception {
     var mark = directory.resolve("metadata-snapshots/here").resolve(uuid("pool"));
     Files.createDirectories(mark.getParent());
     Files.writeString(mark, "");
@@ -170,7 +170,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatWasLeftIsLetGoOfThoughTheMetadataAreTooFullToBeRead() throws Exception {
+  void releasesALeftoverWhenMetadataIsTooFull() throws Exception {
     var pool = uuid("pool");
     var mark = directory.resolve("metadata-snapshots/here").resolve(pool);
     Files.createDirectories(mark.getParent());

@@ -18,7 +18,7 @@ public record ExportView(
     boolean readOnly,
     int connectionCount,
     List<String> clients,
-    IoView io) {
+    IoCountersView io) {
 
   /// The URI to connect to, over the Unix socket if there is one; null if there is none.
   @Nullable String address() {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A plan step that is one commit of the pool engine, executed by [OpenPool#run]. Existing volumes
+/// A plan step that is one commit of the pool engine, executed by [PoolHandle#run]. Existing volumes
 /// are identified by UUID; names are those at planning time. `plan` is the plan ID with which new
 /// volumes are tagged.
 ///
@@ -36,7 +36,7 @@ public sealed interface PoolAction {
       implements PoolAction {}
 
   /// Removes a volume that the plan created.
-  record RemoveMade(String name, boolean snapshot, String plan) implements PoolAction {}
+  record UndoCreate(String name, boolean snapshot, String plan) implements PoolAction {}
 
   /// Permanently removes a volume if its tags are unchanged.
   record Delete(String uuid, String name, boolean snapshot, SortedSet<String> tags)

@@ -15,7 +15,7 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /// Builds plans for a Lumeo pool.
-final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
+final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   private final PoolState state;
   private final List<String> options;
 
@@ -28,19 +28,19 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
 
   @Override
   protected VolumeRef volume(String uuid) throws StorageSystemException {
-    return state.ref(PoolGuards.volume(state, uuid));
+    return state.ref(PoolChangeValidator.requireVolume(state, uuid));
   }
 
   @Override
   protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
-    return state.named(storedName).map(state::ref);
+    return state.findByName(storedName).map(state::ref);
   }
 
   /// `thin-N` is reserved for the device with that id.
   @Override
   protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
     if (renamed == null || !name.equals("thin-" + state.get(renamed).id().value())) {
-      PoolGuards.isValid(() -> ThinVolumeManager.checkNewName(name));
+      PoolChangeValidator.validate(() -> ThinVolumeManager.checkNewName(name));
     }
   }
 
@@ -48,21 +48,21 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   protected void checkRemovable(String uuid) throws StorageSystemException {
     // The client of an inspection may not be gone yet; the step itself waits for it.
     if (!state.get(uuid).tags().contains(VolumeTags.VERIFY)) {
-      PoolGuards.notInUse(state, state.get(uuid));
+      PoolChangeValidator.requireNotInUse(state, state.get(uuid));
     }
   }
 
   @Override
   protected void update(VolumeUpdate update) {
     var volume = state.get(update.uuid());
-    touching(volume).relabel(update.title(), volume, update.storedName(), update.tags());
+    requireVolume(volume).relabel(update.title(), volume, update.storedName(), update.tags());
   }
 
   @Override
   protected PoolPlanBuilder remove(String uuid) {
     var volume = state.get(uuid);
     var name = state.ref(volume).name();
-    return touching(volume)
+    return requireVolume(volume)
         .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
         .step(
             "permanently remove '%s'".formatted(name),
@@ -73,7 +73,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
         .note("this cannot be undone");
   }
 
-  PoolPlanBuilder touching(ThinVolume volume) {
+  PoolPlanBuilder requireVolume(ThinVolume volume) {
     addVolume(state.uuid(volume));
     return require("'%s' has UUID %s", volume.name(), state.uuid(volume));
   }
@@ -84,8 +84,8 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   }
 
   PoolPlanBuilder step(String title, PoolAction action, @Nullable PoolAction undo) {
-    var step = new PoolStep(title, action, undo);
-    return addStep(step, step.shown(options));
+    var step = new PoolPlanStep(title, action, undo);
+    return addStep(step, step.toPlanStep(options));
   }
 
   /// Adds the step that creates an empty volume.
@@ -98,7 +98,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
     return step(
         "create volume '%s' of %s".formatted(name, HumanFormat.bytes(sizeBytes)),
         new PoolAction.CreateVolume(name, sizeBytes, tags, quotaBytes, externalOrigin, id().text()),
-        new PoolAction.RemoveMade(name, false, id().text()));
+        new PoolAction.UndoCreate(name, false, id().text()));
   }
 
   /// Adds the step that creates a clone.
@@ -108,7 +108,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
         "clone '%s' as '%s'".formatted(source.name(), name),
         new PoolAction.Clone(
             state.uuid(source), source.name(), name, tags, quotaBytes, id().text()),
-        new PoolAction.RemoveMade(name, false, id().text()));
+        new PoolAction.UndoCreate(name, false, id().text()));
   }
 
   /// Adds the step that gives a volume this name and these tags.

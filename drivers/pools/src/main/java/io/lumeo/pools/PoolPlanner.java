@@ -45,23 +45,23 @@ final class PoolPlanner {
   private final PoolState state;
   private final PoolSummary pool;
   private final PlanId id;
-  private final PoolPlanBuilder draft;
+  private final PoolPlanBuilder builder;
 
   PoolPlanner(PoolState state, PlanId id, List<String> options) {
     this.state = state;
     this.pool = state.pool();
     this.id = id;
-    this.draft = new PoolPlanBuilder(state, id, options);
+    this.builder = new PoolPlanBuilder(state, id, options);
   }
 
   PoolPlanBuilder plan(Change change) throws StorageSystemException {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions || change instanceof Activate)) {
-      PoolGuards.canBeChanged(pool);
+      PoolChangeValidator.requireWritable(pool);
     }
     VolumeOption.checkNone(change);
-    draft.checkNoIncompleteCopy(change);
-    var trash = new TrashPlanner<>(draft);
+    builder.checkNoIncompleteCopy(change);
+    var trash = new TrashPlanner<>(builder);
     return switch (change) {
       case CreateVolume c -> createVolume(c);
       case CreateSnapshot c -> createSnapshots(List.of(c));
@@ -74,10 +74,10 @@ final class PoolPlanner {
       case Trim c -> trim(c);
       case SetDiscards c -> setDiscards(c);
       case SetErrorIfNoSpace c -> setErrorIfNoSpace(c);
-      case SetAutoExtend c -> setSelfExtension(c);
+      case SetAutoExtend c -> setAutoExtend(c);
       case Activate c -> activate(c);
-      case Rename c -> draft.rename(c);
-      case SetTags c -> draft.setTags(c);
+      case Rename c -> builder.rename(c);
+      case SetTags c -> builder.setTags(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
@@ -87,18 +87,18 @@ final class PoolPlanner {
 
       case SetPoolOptions c -> setOptions(c);
       case Change.SendPoolMessage c -> sendMessage(c);
-      case Change.BeginCopy c -> new PoolCopies(state, draft).begin(c);
-      case Change.SealCopy c -> new PoolCopies(state, draft).seal(c.volume(), false);
-      case Change.CompleteCopy c -> new PoolCopies(state, draft).seal(c.volume(), true);
+      case Change.BeginCopy c -> new PoolReplicationPlanner(state, builder).begin(c);
+      case Change.SealCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), false);
+      case Change.CompleteCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), true);
       case Change.CreateThinPool _ ->
           throw new Unsupported(
               "a Lumeo pool cannot contain other pools",
               RemedyAction.CREATE_POOL
                   .of()
                   .withInstruction("create a separate pool with '{command}'"));
-      case Change.GrowFileSystem _ -> throw seesNoFileSystems();
-      case Change.ExtendSnapshotStore _ -> throw hasNoClassicSnapshots();
-      case Change.Unlock _, Change.Lock _ -> throw encryptsNothing();
+      case Change.GrowFileSystem _ -> throw fileSystemResizeUnsupported();
+      case Change.ExtendSnapshotStore _ -> throw classicSnapshotsUnsupported();
+      case Change.Unlock _, Change.Lock _ -> throw encryptionUnsupported();
       case Change.RepairPoolMetadata _ ->
           throw new Unsupported(
               "a Lumeo pool cannot be repaired while it is open",
@@ -148,17 +148,17 @@ final class PoolPlanner {
     };
   }
 
-  private static Unsupported hasNoClassicSnapshots() {
+  private static Unsupported classicSnapshotsUnsupported() {
     return new Unsupported(
         "a Lumeo pool has only thin snapshots, which need no store; omit the store size");
   }
 
-  private static Unsupported encryptsNothing() {
+  private static Unsupported encryptionUnsupported() {
     return new Unsupported(
         "a Lumeo pool does not encrypt; encrypt the volume where it is attached, with cryptsetup");
   }
 
-  private static Unsupported seesNoFileSystems() {
+  private static Unsupported fileSystemResizeUnsupported() {
     return new Unsupported(
         "a Lumeo pool cannot resize file systems; extend only the volume, then grow the"
             + " file system where it is mounted");
@@ -168,17 +168,17 @@ final class PoolPlanner {
 
   private PoolPlanBuilder createVolume(CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null) {
-      throw encryptsNothing();
+      throw encryptionUnsupported();
     }
-    PoolGuards.isThisPool(state, change.pool());
-    PoolGuards.hasRoom(pool);
-    var tags = draft.newVolume(change.name(), change.tags()).tags();
-    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
+    PoolChangeValidator.requirePool(state, change.pool());
+    PoolChangeValidator.requireFreeSpace(pool);
+    var tags = builder.newVolume(change.name(), change.tags()).tags();
+    PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     long size = change.sizeBytes();
     var name = change.name();
-    return draft
+    return builder
         .require("no volume is named '%s'", name)
-        .create(name, size, tags, PoolGuards.quota(change.quotaBytes()), change.externalOrigin())
+        .create(name, size, tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()), change.externalOrigin())
         .expect("an empty volume '%s' of %s", name, HumanFormat.bytes(size))
         .expect("no data space is used until it is written");
   }
@@ -188,65 +188,65 @@ final class PoolPlanner {
 
     for (var change : changes) {
       if (change.store() != null) {
-        throw hasNoClassicSnapshots();
+        throw classicSnapshotsUnsupported();
       }
-      var origin = PoolGuards.volume(state, change.volume());
+      var origin = PoolChangeValidator.requireVolume(state, change.volume());
 
       snapshots.add(snapshot(origin, change.name(), change.tags()));
-      draft
-          .touching(origin)
+      builder
+          .requireVolume(origin)
           .require("no volume is named '%s'", snapshots.getLast().name())
           .expect("a snapshot '%s' of '%s'", change.name(), origin.name())
           .expect("no data space is used until '%s' is written to", origin.name());
     }
-    PoolGuards.hasRoom(pool);
-    PoolGuards.clockGoesOn(pool, 1);
+    PoolChangeValidator.requireFreeSpace(pool);
+    PoolChangeValidator.requireSnapshotTicks(pool, 1);
     if (!changes.stream().allMatch(CreateSnapshot::readOnly)) {
-      draft.note("snapshots in a Lumeo pool are read-only; create a clone to write");
+      builder.note("snapshots in a Lumeo pool are read-only; create a clone to write");
     }
     if (!changes.stream().allMatch(CreateSnapshot::active)) {
-      draft.note("snapshots in a Lumeo pool are always active");
+      builder.note("snapshots in a Lumeo pool are always active");
     }
-    return take(snapshots);
+    return addSnapshotStep(snapshots);
   }
 
   private PoolAction.Snapshot snapshot(ThinVolume origin, String name, Collection<String> tags)
       throws StorageSystemException {
     var uuid = state.uuid(origin);
-    var naming = draft.newSnapshot(uuid, name, tags);
+    var naming = builder.newSnapshot(uuid, name, tags);
     return new PoolAction.Snapshot(uuid, origin.name(), naming.storedName(), naming.tags());
   }
 
-  private PoolPlanBuilder take(List<PoolAction.Snapshot> snapshots) {
+  private PoolPlanBuilder addSnapshotStep(List<PoolAction.Snapshot> snapshots) {
     var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
     if (snapshots.size() > 1) {
-      return draft.step("take %d snapshots at one point in time".formatted(snapshots.size()), action);
+      return builder.step("take %d snapshots at one point in time".formatted(snapshots.size()), action);
     }
     var only = snapshots.getFirst();
-    return draft.step(
+    return builder.step(
         "take snapshot '%s' of '%s'"
             .formatted(SnapshotAliasMapper.nameOf(only.name(), only.tags()), only.origin()),
         action,
-        new PoolAction.RemoveMade(only.name(), true, id.text()));
+        new PoolAction.UndoCreate(only.name(), true, id.text()));
   }
 
   private PoolPlanBuilder createClone(CreateClone change) throws StorageSystemException {
     boolean isOfInspection = CloneBasedInspector.isInspectionClone(change);
 
-    var source = PoolGuards.volume(state, change.source());
+    var source = PoolChangeValidator.requireVolume(state, change.source());
     // An inspection clone is only read, so it needs no data blocks.
     if (!isOfInspection || pool.status().mode() != PoolMode.OUT_OF_DATA_SPACE) {
-      PoolGuards.hasRoom(pool);
+      PoolChangeValidator.requireFreeSpace(pool);
     }
-    PoolGuards.clockGoesOn(pool, 1);
-    var tags = draft.newClone(change).tags();
+    PoolChangeValidator.requireSnapshotTicks(pool, 1);
+    var tags = builder.newClone(change).tags();
     if (!change.active()) {
-      draft.note("clones in a Lumeo pool are always active");
+      builder.note("clones in a Lumeo pool are always active");
     }
-    return draft
-        .touching(source)
+    return builder
+        .requireVolume(source)
         .require("no volume is named '%s'", change.name())
-        .cloneOf(source, change.name(), tags, PoolGuards.quota(change.quotaBytes()))
+        .cloneOf(source, change.name(), tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()))
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is used until either volume is written to");
   }
@@ -256,17 +256,17 @@ final class PoolPlanner {
   private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageSystemException {
     var volume = writable(change.volume());
     if (change.fileSystem() == FileSystemResize.GROW) {
-      throw seesNoFileSystems();
+      throw fileSystemResizeUnsupported();
     }
-    var title = draft.touching(volume).describeExtension(change, volume.sizeBytes());
+    var title = builder.requireVolume(volume).describeExtension(change, volume.sizeBytes());
     if (title.isEmpty()) {
-      return draft;
+      return builder;
     }
-    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
+    PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     var resize =
         new PoolAction.Resize(
             change.volume(), volume.name(), volume.sizeBytes(), change.sizeBytes());
-    return draft
+    return builder
         .step(title.get(), resize)
         .note("clients see the new size when they reconnect; the file system is not resized");
   }
@@ -276,18 +276,18 @@ final class PoolPlanner {
 
     long size = change.sizeBytes();
     var from = HumanFormat.bytes(volume.sizeBytes());
-    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(size));
+    PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(size));
     if (size > volume.sizeBytes()) {
       throw new InvalidArgument(
           "cannot shrink '%s' from %s to the larger size %s; extend it instead"
               .formatted(volume.name(), from, HumanFormat.bytes(size)));
     }
-    draft.touching(volume);
+    builder.requireVolume(volume);
     if (size == volume.sizeBytes()) {
-      return draft.note("'%s' already has that size", volume.name());
+      return builder.note("'%s' already has that size", volume.name());
     }
-    PoolGuards.notInUse(state, volume);
-    return draft
+    PoolChangeValidator.requireNotInUse(state, volume);
+    return builder
         .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
         .step(
             "shrink '%s' to %s".formatted(volume.name(), HumanFormat.bytes(size)),
@@ -297,30 +297,30 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageSystemException {
-    var volume = PoolGuards.volume(state, change.volume());
-    var quota = PoolGuards.quota(change.quotaBytes());
-    var words = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
-    draft.touching(volume);
+    var volume = PoolChangeValidator.requireVolume(state, change.volume());
+    var quota = PoolChangeValidator.normalizeQuota(change.quotaBytes());
+    var description = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
+    builder.requireVolume(volume);
     if (Objects.equals(quota, volume.quotaBytes())) {
-      return draft.note("'%s' already has %s", volume.name(), words);
+      return builder.note("'%s' already has %s", volume.name(), description);
     }
 
-    return draft
+    return builder
         .step(
             "set the quota of '%s'".formatted(volume.name()),
             new PoolAction.Quota(state.uuid(volume), volume.name(), quota),
             new PoolAction.Quota(state.uuid(volume), volume.name(), volume.quotaBytes()))
-        .expect("'%s' has %s", volume.name(), words);
+        .expect("'%s' has %s", volume.name(), description);
   }
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
-    PoolGuards.isGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
+    PoolChangeValidator.requirePool(state, change.pool());
+    PoolChangeValidator.requireGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
-      return draft.note("the pool's data already has that size");
+      return builder.note("the pool's data already has that size");
     }
     long size = roundUp(change.sizeBytes(), pool.status().dataBlockBytes());
-    return draft
+    return builder
         .step(
             "extend the pool's data to %s".formatted(HumanFormat.bytes(size)),
             new PoolAction.ExtendData(size))
@@ -331,8 +331,8 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
-    PoolGuards.isGrowth(
+    PoolChangeValidator.requirePool(state, change.pool());
+    PoolChangeValidator.requireGrowth(
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() > ThinVolumeManager.maxMetadataBytes()) {
       throw new Refused(
@@ -340,10 +340,10 @@ final class PoolPlanner {
               .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
-      return draft.note("the pool's metadata already has that size");
+      return builder.note("the pool's metadata already has that size");
     }
     long size = roundUp(change.sizeBytes(), METADATA_BLOCK_BYTES);
-    return draft
+    return builder
         .step(
             "extend the pool's metadata to %s".formatted(HumanFormat.bytes(size)),
             new PoolAction.ExtendMetadata(size))
@@ -356,7 +356,7 @@ final class PoolPlanner {
   private long roundUp(long bytes, long unit) {
     long rounded = Math.ceilDiv(bytes, unit) * unit;
     if (rounded != bytes) {
-      draft.note("%d bytes are rounded up to %d, a multiple of %d", bytes, rounded, unit);
+      builder.note("%d bytes are rounded up to %d, a multiple of %d", bytes, rounded, unit);
     }
     return rounded;
   }
@@ -366,20 +366,20 @@ final class PoolPlanner {
   private PoolPlanBuilder rollBack(RollBack change) throws StorageSystemException {
     var volume = writable(change.volume());
 
-    var snapshot = PoolGuards.volume(state, change.snapshot());
-    PoolGuards.isSnapshotOf(state, snapshot, volume);
-    PoolGuards.notInUse(state, volume);
-    draft.touching(volume).require("'%s' has UUID %s", snapshot.name(), state.uuid(snapshot));
+    var snapshot = PoolChangeValidator.requireVolume(state, change.snapshot());
+    PoolChangeValidator.requireSnapshotOf(state, snapshot, volume);
+    PoolChangeValidator.requireNotInUse(state, volume);
+    builder.requireVolume(volume).require("'%s' has UUID %s", snapshot.name(), state.uuid(snapshot));
     var safety = change.safetySnapshot();
-    PoolGuards.clockGoesOn(pool, safety == null ? 1 : 2);
+    PoolChangeValidator.requireSnapshotTicks(pool, safety == null ? 1 : 2);
     if (safety != null) {
-      PoolGuards.hasRoom(pool);
+      PoolChangeValidator.requireFreeSpace(pool);
 
-      take(List.of(snapshot(volume, safety, List.of())))
+      addSnapshotStep(List.of(snapshot(volume, safety, List.of())))
           .expect("'%s' preserves the current content of '%s'", safety, volume.name());
     }
-    draft.step(
-        draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+    builder.step(
+        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         new PoolAction.RollBack(
             state.uuid(volume),
             volume.name(),
@@ -388,15 +388,15 @@ final class PoolPlanner {
             pool.status().snapshotTime()));
 
     if (!change.keepSnapshot()) {
-      new TrashPlanner<>(draft).delete(new Change.Delete(change.snapshot()));
+      new TrashPlanner<>(builder).delete(new Change.Delete(change.snapshot()));
     }
-    return draft;
+    return builder;
   }
 
   private PoolPlanBuilder trim(Trim change) throws StorageSystemException {
     var volume = writable(change.volume());
-    return draft
-        .touching(volume)
+    return builder
+        .requireVolume(volume)
         .step(
             "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
             new PoolAction.Trim(state.uuid(volume), volume.name()))
@@ -407,33 +407,33 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
-    var wanted = configuring(change.mode(), null);
-    requirePossible(wanted);
-    if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool already has this setting");
+    PoolChangeValidator.requirePool(state, change.pool());
+    var wanted = configureAction(change.mode(), null);
+    validate(wanted);
+    if (PoolActionChecker.isDone(wanted, state)) {
+      return builder.note("the pool already has this setting");
     }
-    return draft
+    return builder
         .step(
             "set the pool's discard mode to '%s'".formatted(change.mode()),
             wanted,
-            configuring(PoolOptionChanges.word(pool.options().discard()), null))
+            configureAction(PoolOptionsUpdater.formatDiscardMode(pool.options().discard()), null))
         .expect("discards: %s", change.mode());
   }
 
-  private void requirePossible(PoolAction.Configure wanted) throws InvalidArgument {
-    PoolGuards.isValid(() ->
-        PoolOptionChanges.apply(wanted.options(), pool.options(), pool.status().dataBlockBytes()));
+  private void validate(PoolAction.Configure wanted) throws InvalidArgument {
+    PoolChangeValidator.validate(() ->
+        PoolOptionsUpdater.apply(wanted.options(), pool.options(), pool.status().dataBlockBytes()));
   }
 
-  private PoolAction.Configure configuring(
+  private PoolAction.Configure configureAction(
       @Nullable String discards, @Nullable Boolean errorIfNoSpace) {
     return new PoolAction.Configure(
         new SetPoolOptions(
             pool.uuid(), null, discards, null, null, errorIfNoSpace, null, null, null, null));
   }
 
-  private PoolAction.Configure selfExtension(
+  private PoolAction.Configure autoExtendAction(
       @Nullable Long lowWater, long step, @Nullable Long maximum) {
     return new PoolAction.Configure(
         new SetPoolOptions(
@@ -441,31 +441,31 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
+    PoolChangeValidator.requirePool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
-    if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool already has these options");
+    if (PoolActionChecker.isDone(wanted, state)) {
+      return builder.note("the pool already has these options");
     }
-    PoolGuards.isValid(
-        () -> PoolOptionChanges.requirePossible(change, pool.status().dataTotalBytes()));
-    requirePossible(wanted);
+    PoolChangeValidator.validate(
+        () -> PoolOptionsUpdater.validate(change, pool.status().dataTotalBytes()));
+    validate(wanted);
     if (change.readOnly() != null) {
-      draft.note("read-only takes effect the next time the pool is opened");
+      builder.note("read-only takes effect the next time the pool is opened");
     }
-    return draft.step("set the pool's options", wanted).expect("the pool has the new options");
+    return builder.step("set the pool's options", wanted).expect("the pool has the new options");
   }
 
   private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
+    PoolChangeValidator.requirePool(state, change.pool());
     for (var volume : state.volumes()) {
       if (change.deletes(volume.id().value())) {
-        draft.checkNotHeld(state.uuid(volume));
-        PoolGuards.notInUse(state, volume);
-        draft.touching(volume);
+        builder.checkNotHeld(state.uuid(volume));
+        PoolChangeValidator.requireNotInUse(state, volume);
+        builder.requireVolume(volume);
       }
     }
     var text = HumanFormat.sanitize(change.message());
-    return draft
+    return builder
         .step(
             "send the pool the message '%s'".formatted(text),
             new PoolAction.Message(change.message()))
@@ -473,38 +473,38 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
-    var wanted = configuring(null, change.enabled());
-    if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool already has this setting");
+    PoolChangeValidator.requirePool(state, change.pool());
+    var wanted = configureAction(null, change.enabled());
+    if (PoolActionChecker.isDone(wanted, state)) {
+      return builder.note("the pool already has this setting");
     }
-    return draft
+    return builder
         .step(
-            "set the pool's out-of-space behavior", wanted, configuring(null, !change.enabled()))
+            "set the pool's out-of-space behavior", wanted, configureAction(null, !change.enabled()))
         .expect(
             "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
   }
 
-  private PoolPlanBuilder setSelfExtension(SetAutoExtend change) throws StorageSystemException {
-    PoolGuards.isThisPool(state, change.pool());
+  private PoolPlanBuilder setAutoExtend(SetAutoExtend change) throws StorageSystemException {
+    PoolChangeValidator.requirePool(state, change.pool());
     var rule = change.rule();
-    var wanted = rule == null ? selfExtension(null, 0, null) : selfExtension(rule);
-    if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool already has this setting");
+    var wanted = rule == null ? autoExtendAction(null, 0, null) : autoExtendAction(rule);
+    if (PoolActionChecker.isDone(wanted, state)) {
+      return builder.note("the pool already has this setting");
     }
     var before = pool.options().autoExtension();
     var undo =
         before == null
-            ? selfExtension(pool.lowWaterBytes(), 0, null)
-            : selfExtension(pool.lowWaterBytes(), before.stepBytes(), before.maximumBytes());
+            ? autoExtendAction(pool.lowWaterBytes(), 0, null)
+            : autoExtendAction(pool.lowWaterBytes(), before.stepBytes(), before.maximumBytes());
     if (rule != null) {
-      draft.note(
+      builder.note(
           "the pool auto-extends when less than %s is free, by %s at a time; both values"
               + " stay fixed as it grows",
           HumanFormat.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
           HumanFormat.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
     }
-    return draft
+    return builder
         .step(
             rule == null
                 ? "disable auto-extend"
@@ -515,7 +515,7 @@ final class PoolPlanner {
         .expect(rule == null ? "the pool keeps its current size" : "the pool grows when it fills");
   }
 
-  private PoolAction.Configure selfExtension(io.lumeo.storage.Pool.AutoExtendRule rule)
+  private PoolAction.Configure autoExtendAction(io.lumeo.storage.Pool.AutoExtendRule rule)
       throws Refused {
     var maximum = rule.maximumBytes();
     if (maximum == null) {
@@ -534,7 +534,7 @@ final class PoolPlanner {
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
     long block = pool.status().dataBlockBytes();
-    return selfExtension(
+    return autoExtendAction(
         blocks(pool.status().dataTotalBytes(), 100 - rule.thresholdPercent(), block),
         blocks(pool.status().dataTotalBytes(), rule.stepPercent(), block),
         maximum);
@@ -546,17 +546,17 @@ final class PoolPlanner {
   }
 
   private PoolPlanBuilder activate(Activate change) throws StorageSystemException {
-    var volume = PoolGuards.volume(state, change.volume());
+    var volume = PoolChangeValidator.requireVolume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
           "cannot deactivate '%s': volumes in a Lumeo pool are always active"
               .formatted(volume.name()));
     }
-    return draft.touching(volume).note("'%s' is already active", volume.name());
+    return builder.requireVolume(volume).note("'%s' is already active", volume.name());
   }
 
   private ThinVolume writable(String uuid) throws StorageSystemException {
-    draft.checkWritable(uuid);
+    builder.checkWritable(uuid);
     return state.get(uuid);
   }
 }

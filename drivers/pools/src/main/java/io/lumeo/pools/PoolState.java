@@ -26,16 +26,16 @@ import org.jspecify.annotations.Nullable;
 /// @param clients the clients of each volume, by its name: one entry per connection
 record PoolState(
     PoolSummary pool,
-    Index index,
+    VolumeIndex index,
     List<ExportView> exports,
     Map<String, List<String>> clients,
     Instant takenAt) {
   /// How often a concurrently changing pool is read again.
-  private static final int LOOKS = 5;
+  private static final int MAX_READ_ATTEMPTS = 5;
 
   /// The volumes by uuid and by name: a pool can have 100,000, and an inventory looks up the origin
   /// of each.
-  static final class Index {
+  static final class VolumeIndex {
     private final List<ThinVolume> volumes;
     private final Map<String, ThinDeviceDetails> details;
     private final Map<ThinId, String> uuids = new HashMap<>();
@@ -43,7 +43,7 @@ record PoolState(
     private final Map<String, ThinVolume> byName = new HashMap<>();
 
     /// @param details by name; a volume that was deleted a moment ago has none
-    Index(List<ThinVolume> volumes, Function<ThinVolume, String> uuid, Map<String, ThinDeviceDetails> details) {
+    VolumeIndex(List<ThinVolume> volumes, Function<ThinVolume, String> uuid, Map<String, ThinDeviceDetails> details) {
       this.volumes = volumes;
       this.details = details;
       for (var volume : volumes) {
@@ -55,7 +55,7 @@ record PoolState(
     }
   }
 
-  PoolState(PoolSummary pool, Index index, List<ExportView> exports, Instant takenAt) {
+  PoolState(PoolSummary pool, VolumeIndex index, List<ExportView> exports, Instant takenAt) {
     this(pool, index, exports, new HashMap<>(), takenAt);
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
@@ -69,14 +69,14 @@ record PoolState(
   /// Reads a pool's state. It is consistent unless the pool changes continuously; then each volume
   /// is individually valid and the sequence predates the listing, so that [#refreshed] reads it
   /// again.
-  static PoolState read(OpenPool open, Instant now) throws IOException {
+  static PoolState read(PoolHandle open, Instant now) throws IOException {
     var pool = open.summary();
-    for (int look = 1; ; look++) {
-      var index = new Index(open.list(), open.volumes()::uuid, open.volumes().details());
+    for (int attempt = 1; ; attempt++) {
+      var index = new VolumeIndex(open.list(), open.volumes()::uuid, open.volumes().details());
       var exports = open.exports();
       var after = open.summary();
       boolean isConsistent = after.sequence() == pool.sequence();
-      if (isConsistent || look == LOOKS) {
+      if (isConsistent || attempt == MAX_READ_ATTEMPTS) {
         return new PoolState(isConsistent ? after : pool, index, exports, now);
       }
       pool = after;
@@ -85,7 +85,7 @@ record PoolState(
 
   /// Reads only the volumes that have these names, and no clients. The cost does not depend on how
   /// many others there are.
-  static PoolState readNamed(Collection<String> names, OpenPool open, Instant now)
+  static PoolState readNamed(Collection<String> names, PoolHandle open, Instant now)
       throws IOException {
     var pool = open.summary();
     var volumes = new ArrayList<ThinVolume>();
@@ -96,14 +96,14 @@ record PoolState(
         // The name is unused.
       }
     }
-    return new PoolState(pool, new Index(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
+    return new PoolState(pool, new VolumeIndex(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
   }
 
   /// Refreshes this state for planning. Volumes are listed again only if the sequence has changed,
   /// so their mapped sizes may be outdated.
   ///
   /// @param withClients whether to read the connected clients; otherwise the list may be empty
-  PoolState refreshed(OpenPool open, boolean withClients, Instant now) throws IOException {
+  PoolState refreshed(PoolHandle open, boolean withClients, Instant now) throws IOException {
     var current = open.summary();
     if (current.sequence() != pool.sequence() || !current.uuid().equals(pool.uuid())) {
       return read(open, now);
@@ -129,13 +129,13 @@ record PoolState(
     return volume(uuid).filter(condition).isPresent();
   }
 
-  Optional<ThinVolume> named(String name) {
+  Optional<ThinVolume> findByName(String name) {
     return Optional.ofNullable(index.byName.get(name));
   }
 
   /// Finds the volume with this name if the given plan created it.
-  Optional<ThinVolume> made(String name, String plan) {
-    return named(name)
+  Optional<ThinVolume> findCreatedBy(String name, String plan) {
+    return findByName(name)
         .filter(volume -> VolumeTags.planIdIn(volume.tags()).filter(plan::equals).isPresent());
   }
 
@@ -191,14 +191,14 @@ record PoolState(
   /// the name of a deleted origin, unless the origin tag shows that the clock was wrong.
   Optional<ThinVolume> parent(ThinVolume volume) {
     return Optional.ofNullable(volume.origin())
-        .flatMap(this::named)
+        .flatMap(this::findByName)
         .filter(
             one -> !isYounger(one, volume) || volume.tags().contains(VolumeTags.origin(uuid(one))));
   }
 
   private static boolean isYounger(ThinVolume one, ThinVolume other) {
-    var born = one.createdAt();
-    var otherBorn = other.createdAt();
-    return born != null && otherBorn != null && born.isAfter(otherBorn);
+    var created = one.createdAt();
+    var otherCreated = other.createdAt();
+    return created != null && otherCreated != null && created.isAfter(otherCreated);
   }
 }

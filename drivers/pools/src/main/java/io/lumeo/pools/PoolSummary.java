@@ -79,7 +79,7 @@ record PoolSummary(
   }
 
   /// Whether its metadata can be changed at all.
-  boolean canBeChanged() {
+  boolean isWritable() {
     return status.mode() != PoolMode.FAIL
         && status.mode() != PoolMode.READ_ONLY
         && !status.needsCheck()

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.ExamplePool.Killed;
-import io.lumeo.pools.ExamplePool.Trouble;
+import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
+import io.lumeo.pools.FaultInjectingPool.Fault;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
@@ -34,19 +34,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the inspection of a snapshot through a temporary clone.
 class PoolInspectionTest {
-  private static final InspectionReport SOUND =
+  private static final InspectionReport CLEAN =
       new InspectionReport(List.of(new CheckOutcome("look", true, "")), List.of());
 
   @TempDir Path directory;
 
-  private final PlayedHost host = new PlayedHost();
-  private ExamplePool pool;
-  private PoolSystem system;
+  private final FakeHost host = new FakeHost();
+  private FaultInjectingPool pool;
+  private PoolStorageSystem system;
   private int seed = 10; // no two processes name their plans alike
   private InspectionRequest request;
 
   /// A host that reads the first byte of what it is shown.
-  private final class PlayedHost implements FileSystemInspector {
+  private final class FakeHost implements FileSystemInspector {
     private final List<Integer> seen = new ArrayList<>();
     private final List<String> taken = new ArrayList<>();
     private boolean fails;
@@ -64,7 +64,7 @@ class PoolInspectionTest {
       var first = new byte[1];
       device.read(0, MemorySegment.ofArray(first));
       seen.add((int) first[0]);
-      return SOUND;
+      return CLEAN;
     }
 
     @Override
@@ -75,9 +75,9 @@ class PoolInspectionTest {
 
   @BeforeEach
   void make() throws Exception {
-    pool = new ExamplePool(directory);
+    pool = new FaultInjectingPool(directory);
     system = another();
-    pool.foreign("v");
+    pool.createUnmanaged("v");
     pool.write("v", 5);
     request =
         new InspectionRequest(pool.snapshot("v", "s"), true, List.of(), Map.of(), List.of(), null);
@@ -89,9 +89,9 @@ class PoolInspectionTest {
     pool.close();
   }
 
-  private PoolSystem another() {
-    return new PoolSystem(
-        "pool", pool, host, directory.resolve("state"), () -> ExamplePool.NOW, new Random(seed++));
+  private PoolStorageSystem another() {
+    return new PoolStorageSystem(
+        "pool", pool, host, directory.resolve("state"), () -> FaultInjectingPool.NOW, new Random(seed++));
   }
 
   private List<String> names() throws StorageSystemException {
@@ -100,7 +100,7 @@ class PoolInspectionTest {
 
   @Test
   void theHostSeesWhatTheSnapshotHolds() throws Exception {
-    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(SOUND);
+    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
@@ -108,7 +108,7 @@ class PoolInspectionTest {
   }
 
   @Test
-  void nothingStaysWhenTheHostCannotLook() throws Exception {
+  void failedInspectionLeavesNothing() throws Exception {
     host.fails = true;
     assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
         .isInstanceOf(CommandFailed.class);
@@ -116,17 +116,17 @@ class PoolInspectionTest {
   }
 
   @Test
-  void aPoolWithoutAFreeBlockIsLookedInto() throws Exception {
-    pool.volumes.createVolume("big", 32 * ExamplePool.MIB, Set.of(), null, null);
+  void fullPoolCanBeInspected() throws Exception {
+    pool.volumes.createVolume("big", 32 * FaultInjectingPool.MIB, Set.of(), null, null);
     try (var big = pool.volumes.open("big")) {
       var tooMuch = MemorySegment.ofArray(new byte[32 << 20]).fill((byte) 1);
       assertThatThrownBy(() -> big.write(0, tooMuch))
           .isInstanceOf(StorageException.OutOfSpace.class);
     }
-    var clone = new Change.CreateClone(request.snapshot(), "c", true, ExamplePool.tags());
+    var clone = new Change.CreateClone(request.snapshot(), "c", true, FaultInjectingPool.tags());
     assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageSystemException.OutOfSpace.class);
 
-    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(SOUND);
+    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s", "big");
   }
@@ -138,17 +138,17 @@ class PoolInspectionTest {
   }
 
   @Test
-  void aHostThatLooksIntoNothingSaysWhatToDo() {
+  void unsupportedInspectionGivesAdvice() {
     assertThatThrownBy(() -> pool.system.inspect(request, ProgressMonitor.none()))
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("mount-volume");
   }
 
   @Test
-  void whatAKilledInspectionHasLeftIsFoundAndRemoved() throws Exception {
-    pool.troubleAt(1, Trouble.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
-    pool.noMoreTrouble();
+  void leftoversOfAKilledInspectionAreRemoved() throws Exception {
+    pool.injectFaultAt(1, Fault.DIES_BEFORE);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
+    pool.clearFault();
     assertThat(names()).hasSize(3);
 
     var restarted = another();
@@ -166,9 +166,9 @@ class PoolInspectionTest {
 
   @Test
   void aCloneThatIsGoneNeedsNoRemoval() throws Exception {
-    pool.troubleAt(1, Trouble.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
-    pool.noMoreTrouble();
+    pool.injectFaultAt(1, Fault.DIES_BEFORE);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
+    pool.clearFault();
     var left = another().unfinishedPlans().getLast();
     assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.UNCHANGED);

@@ -16,11 +16,11 @@ class PoolStateTest {
   private static final int MANY = 1_000;
 
   /// A list that counts element accesses.
-  private static final class Counted<T> extends AbstractList<T> {
+  private static final class AccessCountingList<T> extends AbstractList<T> {
     private final IntFunction<T> each;
     private int taken;
 
-    Counted(IntFunction<T> each) {
+    AccessCountingList(IntFunction<T> each) {
       this.each = each;
     }
 
@@ -38,22 +38,22 @@ class PoolStateTest {
 
   /// Each is a snapshot of the previous one and has a client.
   @Test
-  void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path directory)
+  void accessesPerVolumeDoNotDependOnVolumeCount(@TempDir Path directory)
       throws Exception {
-    var volumes = new Counted<ThinVolume>(PoolStateTest::snapshot);
+    var volumes = new AccessCountingList<ThinVolume>(PoolStateTest::snapshot);
     var exports =
-        new Counted<ExportView>(i ->
+        new AccessCountingList<ExportView>(i ->
             new ExportView(
-                "v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i), IoView.NONE));
-    try (var example = new ExamplePool(directory)) {
+                "v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i), IoCountersView.NONE));
+    try (var example = new FaultInjectingPool(directory)) {
       var state =
           new PoolState(
               example.connect().summary(),
-              new PoolState.Index(volumes, one -> "uuid" + one.id().value(), Map.of()),
+              new PoolState.VolumeIndex(volumes, one -> "uuid" + one.id().value(), Map.of()),
               exports,
-              ExamplePool.NOW);
+              FaultInjectingPool.NOW);
 
-      var last = PoolInventory.of("s", state).volumes().getLast();
+      var last = PoolInventoryMapper.of("s", state).volumes().getLast();
 
       assertThat(last.origin()).isEqualTo("uuid" + (MANY - 2));
       assertThat(last.open()).isTrue();
@@ -70,8 +70,8 @@ class PoolStateTest {
         512,
         ThinVolume.Kind.SNAPSHOT,
         "v" + (i - 1),
-        ExamplePool.NOW,
-        ExamplePool.tags(),
+        FaultInjectingPool.NOW,
+        FaultInjectingPool.tags(),
         null,
         null);
   }

@@ -42,7 +42,7 @@ class HostWorkTest {
       assertThat(words).as("an ordinary poll").doesNotContain("fullreport");
 
       work.changed(false);
-      host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+      host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
       work.watch();
       host.heal();
       words.clear();

@@ -3,9 +3,9 @@ package io.lumeo.agent;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.lvm.VolumeDevices;
+import io.lumeo.lvm.VolumeDeviceReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 /// Hosts with the real LVM driver, wired as the command line wires them.
 public final class LvmHosts {
   public static final Optional<BlockDevices> DEVICES =
-      Optional.of(new BlockDevices(VolumeDevices.COMMAND, VolumeDevices::read));
+      Optional.of(new BlockDevices(VolumeDeviceReader.COMMAND, VolumeDeviceReader::read));
 
   private LvmHosts() {}
 
@@ -26,7 +26,7 @@ public final class LvmHosts {
       TimeSource time,
       RandomGenerator random) {
     var instrumented = new InstrumentedCommands(commands, deadline, time);
-    var rules = DriverRules.keepingStateIn(state);
+    var rules = LvmDriverConfig.forStateDirectory(state);
     var system = new LvmSystem(settings.name(), instrumented, state, rules, time, random);
     return new HostSetup(settings, system, instrumented, false, DEVICES);
   }

@@ -133,7 +133,7 @@ class UnreliableCommandsTest {
       try {
         assertThat(agent.round())
             .allSatisfy(failed -> assertThat(failed).hasMessageNotContaining("null"));
-      } catch (SimulatedHost.Killed killed) {
+      } catch (SimulatedHost.SimulatedCrash killed) {
         kills++;
         place.restart();
         agent = agent();
@@ -156,7 +156,7 @@ class UnreliableCommandsTest {
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
     try (var story = new Story(random)) {
       story.round();
-      var problems = List.of(SimulatedHost.Trouble.values());
+      var problems = List.of(SimulatedHost.InjectedFault.values());
       for (var run = 0; run < RUNS; run++) {
         story.place.time.pass(Duration.ofMinutes(30 + random.nextInt(40)));
         story.host.fill("pool", random.nextBoolean() ? "85.00" : "40.00");

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.List;
@@ -24,7 +24,7 @@ final class Devices {
   }
 
   /// The devices of a group.
-  static List<String> of(HostCommands host, String group) throws StorageSystemException {
+  static List<String> of(HostCommandRunner host, String group) throws StorageSystemException {
     var devices =
         Leftover.run(host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(Devices::isPath)) {

@@ -1,14 +1,14 @@
 package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 
 /// Runs a workload on a device with fio. It bypasses the page cache, and the time includes the
 /// final flush.
-record Fio(HostCommands host) {
+record Fio(HostCommandRunner host) {
   /// Extra time for startup, setup and the final flush.
   private static final Duration SLACK = Duration.ofMinutes(2);
 
@@ -36,7 +36,7 @@ record Fio(HostCommands host) {
             .withTimeout(effort.longest().plus(SLACK));
     var result = host.run(command);
     if (!result.succeeded()) {
-      throw host.failed(command, result);
+      throw host.toFailure(command, result);
     }
     return FioReport.parse(result.stdout(), workload)
         .orElseThrow(() ->

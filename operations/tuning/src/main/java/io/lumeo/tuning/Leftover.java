@@ -1,7 +1,7 @@
 package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   /// Lists all tagged objects in removal order.
-  static List<Leftover> find(HostCommands host) throws StorageSystemException {
+  static List<Leftover> find(HostCommandRunner host) throws StorageSystemException {
     var found = new ArrayList<Leftover>();
     for (var line : report(host, "lvs", "lv_tags", "lv_uuid,lv_full_name,lv_layout,lv_role")) {
       found.add(new Leftover(kind(line[2], line[3]), line[0], line[1], List.of()));
@@ -58,7 +58,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   private static List<String[]> report(
-      HostCommands host, String command, String tags, String fields) throws StorageSystemException {
+      HostCommandRunner host, String command, String tags, String fields) throws StorageSystemException {
     var columns = fields.split(",", -1).length;
     var select = tags + "={\"" + TAG + "\"}";
     return run(
@@ -80,7 +80,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   /// Removes it if it is unchanged: LVM selects by uuid and tag, and refuses open volumes.
-  void remove(HostCommands host) throws StorageSystemException {
+  void remove(HostCommandRunner host) throws StorageSystemException {
     switch (kind) {
       case POOL -> {
         checkNobodyElse(host);
@@ -98,12 +98,12 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     }
   }
 
-  private void removeVolume(HostCommands host) throws StorageSystemException {
+  private void removeVolume(HostCommandRunner host) throws StorageSystemException {
     run(host, "lvremove", "-y", "--select", "lv_uuid=%s && lv_tags={\"%s\"}".formatted(uuid, TAG));
   }
 
   /// Removing a pool removes its content, so it must hold nothing foreign.
-  private void checkNobodyElse(HostCommands host) throws StorageSystemException {
+  private void checkNobodyElse(HostCommandRunner host) throws StorageSystemException {
     var inside =
         run(host, "lvs", "--noheadings", "-o", "lv_full_name", "--select", "pool_lv_uuid=" + uuid);
     if (!inside.isEmpty()) {
@@ -114,7 +114,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   }
 
   /// Runs an LVM command, and returns the lines of its output that are not blank.
-  static List<String> run(HostCommands host, String command, String... arguments)
+  static List<String> run(HostCommandRunner host, String command, String... arguments)
       throws StorageSystemException {
     var output = host.expectSuccess(HostCommand.of(LvmCommand.of(command, arguments)));
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();

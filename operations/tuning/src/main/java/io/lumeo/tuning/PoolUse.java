@@ -1,7 +1,7 @@
 package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.util.regex.Pattern;
 
@@ -11,7 +11,7 @@ record PoolUse(long dataBytes, long metadataBytes) {
   private static final Pattern STATUS =
       Pattern.compile("thin-pool \\d+ (\\d{1,15})/\\d+ (\\d{1,15})/\\d+ ");
 
-  static PoolUse read(HostCommands host, Scratch pool, long chunkBytes) throws StorageSystemException {
+  static PoolUse read(HostCommandRunner host, Scratch pool, long chunkBytes) throws StorageSystemException {
     var command = HostCommand.of("dmsetup", "status", pool.poolDevice());
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {

@@ -4,7 +4,7 @@ import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
@@ -33,7 +33,7 @@ final class ScratchGroup implements AutoCloseable {
   /// The space left free in an existing volume group.
   private static final int RESERVE_PERCENT = 5;
 
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final String group;
   private final List<String> devices;
   private final Optional<String> fast;
@@ -44,7 +44,7 @@ final class ScratchGroup implements AutoCloseable {
   private int named;
 
   private ScratchGroup(
-      HostCommands host, String group, List<String> devices, Optional<String> fast) {
+      HostCommandRunner host, String group, List<String> devices, Optional<String> fast) {
     this.host = host;
     this.group = group;
     this.devices = devices;
@@ -55,7 +55,7 @@ final class ScratchGroup implements AutoCloseable {
   ///
   /// @param neededBytes the benchmark's peak space usage
   /// @throws Refused if a device is not empty
-  static ScratchGroup open(HostCommands host, Place place, long neededBytes, Consent consent)
+  static ScratchGroup open(HostCommandRunner host, Place place, long neededBytes, Consent consent)
       throws StorageSystemException {
     return switch (place) {
       case Place.Group(var name) -> in(host, name, neededBytes, consent);
@@ -65,7 +65,7 @@ final class ScratchGroup implements AutoCloseable {
 
   // --- existing volume group
 
-  private static ScratchGroup in(HostCommands host, String name, long neededBytes, Consent consent)
+  private static ScratchGroup in(HostCommandRunner host, String name, long neededBytes, Consent consent)
       throws StorageSystemException {
     if (!GROUP.matcher(name).matches()) {
       throw new Refused("invalid volume group name '%s'".formatted(name));
@@ -77,7 +77,7 @@ final class ScratchGroup implements AutoCloseable {
           ? new StorageSystemException.NotFound(
               "volume group %s does not exist on %s; list volume groups with `vgs`"
                   .formatted(name, host.host()))
-          : host.failed(sizes, result);
+          : host.toFailure(sizes, result);
     }
     var words = result.stdout().strip().split("\t", -1);
     if (words.length != 2 || !Arrays.stream(words).allMatch(word -> word.matches("[0-9]{1,18}"))) {
@@ -107,7 +107,7 @@ final class ScratchGroup implements AutoCloseable {
   // --- dedicated devices
 
   private static ScratchGroup on(
-      HostCommands host,
+      HostCommandRunner host,
       List<String> paths,
       Optional<String> fast,
       long neededBytes,
@@ -150,7 +150,7 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   /// Checks that a device has no file system, partition table or LVM signature.
-  private static void checkEmpty(HostCommands host, String device) throws StorageSystemException {
+  private static void checkEmpty(HostCommandRunner host, String device) throws StorageSystemException {
     Devices.check(device);
     if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
       throw new StorageSystemException.NotFound(

@@ -4,7 +4,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public final class Tuner {
   /// For rounding to extents.
   private static final long SLACK_BYTES = 32 << 20;
 
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final Fio fio;
   private final TuningResults baseline;
   private final InstantSource clock;
@@ -51,7 +51,7 @@ public final class Tuner {
       InstantSource clock,
       Consent consent,
       ProgressMonitor progress) {
-    this.host = new HostCommands(commands);
+    this.host = new HostCommandRunner(commands);
     this.fio = new Fio(host);
     this.baseline = baseline;
     this.clock = clock;

@@ -29,7 +29,7 @@ class DriversTest {
 
   @Test
   void nobodyKnowsTheDriverOfOwnPools() {
-    onlyKnownTo("pools.PoolSystem", DRIVERS + "|benchmarks\\..*");
+    onlyKnownTo("pools.PoolStorageSystem", DRIVERS + "|benchmarks\\..*");
   }
 
   @Test

@@ -73,7 +73,7 @@ class RepositoryTest {
     }
     assertThat(quoted)
         .containsExactlyInAnyOrder(
-            "CopyPlans.java: lvchange --zero",
+            "SnapshotCopyPlanner.java: lvchange --zero",
             "Diagnosis.java: lvchange --refresh", // of a RAID
             "Diagnosis.java: lvchange --syncaction",
             "Diagnosis.java: lvchange -ay --config",
@@ -85,7 +85,7 @@ class RepositoryTest {
             "Guards.java: vgchange -p",
             "Guards.java: vgrename %s",
             "Planner.java: lvreduce --resizefs", // LVM's volumes are not shrunk from here
-            "PoolPlans.java: lvconvert --repair"); // without a spare
+            "ThinPoolPlanner.java: lvconvert --repair"); // without a spare
   }
 
   /// A timeout only ends a hang: a short one fails on a busy machine.

@@ -70,7 +70,7 @@ class TestSelectionTest {
 
   @Test
   void aTestAffectsItsModuleAloneAndAFixtureThoseThatUseIt() {
-    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/plan/GuardsTest.java"))
+    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/plan/LvmChangeValidatorTest.java"))
         .contains("module drivers/lvm")
         .doesNotContain("module app/server", "test LvmGrowthIT");
     assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))

@@ -2,10 +2,10 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.Serving;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.pools.ExportController;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -91,13 +91,13 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(snapshots), Medians.median(commits), new Target.AtMost(1));
   }
 
-  /// In turns: a snapshot through [PoolSystem], planned and applied, and one asked of the pool
+  /// In turns: a snapshot through [PoolStorageSystem], planned and applied, and one asked of the pool
   /// directly. Both are deleted again, since a plan costs more with every volume there is.
   private static Figure plans(String what, ThinVolumeManager volumes) throws IOException, StorageSystemException {
-    var direct = new OpenPool(volumes, Serving.NOBODY).lend();
+    var direct = new PoolHandle(volumes, ExportController.NONE).nonClosingView();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
-        new PoolSystem("pool", new Lent(direct), state, InstantSource.system(), new Random(1));
+        new PoolStorageSystem("pool", new Lent(direct), state, InstantSource.system(), new Random(1));
     var origin = volumes.uuid(volumes.get(LargePool.VOLUME));
     var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
     var planned = new ArrayList<Double>();
@@ -117,9 +117,9 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(planned), Medians.median(asked), new Target.None());
   }
 
-  private record Lent(OpenPool pool) implements PoolAccess {
+  private record Lent(PoolHandle pool) implements PoolConnector {
     @Override
-    public OpenPool connect() {
+    public PoolHandle connect() {
       return pool;
     }
 

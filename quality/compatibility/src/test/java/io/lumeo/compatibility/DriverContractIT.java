@@ -5,10 +5,10 @@ import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.Serving;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.pools.ExportController;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.ServerClient;
 import io.lumeo.storage.StorageSystemException;
@@ -116,7 +116,7 @@ class DriverContractIT {
     try (var rig = CephRig.start(directory.resolve("c"), CephRig.Release.INSTALLED);
         var other = newPool("other", 64 << 10)) {
       var system =
-          CephDriver.on(
+          CephDriver.openOnHost(
               rig.commands(),
               "ceph",
               rig.options(),
@@ -163,10 +163,10 @@ class DriverContractIT {
 
   private ContractSite site(String name, ThinVolumeManager volumes) {
     var access =
-        new PoolAccess() {
+        new PoolConnector() {
           @Override
-          public OpenPool connect() {
-            return new OpenPool(volumes, Serving.NOBODY).lend();
+          public PoolHandle connect() {
+            return new PoolHandle(volumes, ExportController.NONE).nonClosingView();
           }
 
           @Override
@@ -175,7 +175,7 @@ class DriverContractIT {
           }
         };
     return new ContractSite.OfDevices(
-        new PoolSystem(
+        new PoolStorageSystem(
             name, access, directory.resolve("state"), InstantSource.system(), new Random()),
         volumes::open,
         false);

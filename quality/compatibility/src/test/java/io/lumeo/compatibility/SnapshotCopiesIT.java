@@ -10,8 +10,8 @@ import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -191,7 +191,7 @@ class SnapshotCopiesIT {
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
     var access = DirectoryPool.files(directory);
     var own =
-        new PoolSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
+        new PoolStorageSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
     var pool = own.basicInventory().pools().getFirst().uuid();
     copy(guest.system, guest.uuid("two"), own, pool, "two");
     assertThat(sum(access, "two")).isEqualTo(sum(guest, "vg/two", Long.MAX_VALUE));
@@ -219,7 +219,7 @@ class SnapshotCopiesIT {
         .copy(wanted, ProgressMonitor.none());
   }
 
-  private static String sum(PoolAccess pool, String volume) throws IOException {
+  private static String sum(PoolConnector pool, String volume) throws IOException {
     try (var open = pool.connect();
         var device = open.volumes().open(volume)) {
       return Contents.sha256(device);

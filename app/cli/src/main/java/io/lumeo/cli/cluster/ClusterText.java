@@ -144,9 +144,9 @@ final class ClusterText {
     return "%d total, %d degraded, %d unavailable, %d damaged"
             .formatted(
                 healing.extents(), healing.degraded(), healing.unavailable(), healing.damaged())
-        + (healing.mendedReplicas() == 0
+        + (healing.repairedReplicas() == 0
             ? ""
-            : "; %d replicas repaired".formatted(healing.mendedReplicas()))
+            : "; %d replicas repaired".formatted(healing.repairedReplicas()))
         + (cluster.rebalancing() ? "; rebalancing" : "")
         + Waiting.activity(cluster)
         + unlessZero(cluster.repairBytesPerSecond(), "; repair is limited to %s a second");

@@ -55,7 +55,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   private boolean dryRun;
 
   /// The structured output.
-  record Upgrade(String version, List<RollingUpgrade.Step> steps, boolean dryRun) {}
+  record Upgrade(String version, List<RollingUpgrade.UpgradeStep> steps, boolean dryRun) {}
 
   private UpgradeCommand(CliSession session) {
     this.session = session;

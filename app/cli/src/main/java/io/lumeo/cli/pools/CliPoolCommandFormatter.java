@@ -11,7 +11,7 @@ import io.lumeo.pools.PoolAction.Freeze;
 import io.lumeo.pools.PoolAction.Message;
 import io.lumeo.pools.PoolAction.Quota;
 import io.lumeo.pools.PoolAction.Relabel;
-import io.lumeo.pools.PoolAction.RemoveMade;
+import io.lumeo.pools.PoolAction.UndoCreate;
 import io.lumeo.pools.PoolAction.Resize;
 import io.lumeo.pools.PoolAction.RollBack;
 import io.lumeo.pools.PoolAction.Snapshot;
@@ -57,7 +57,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
           a.quotaBytes() == null
               ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
               : List.of();
-      case RemoveMade a -> deleteWords(a.snapshot(), a.name());
+      case UndoCreate a -> deleteWords(a.snapshot(), a.name());
       case Delete a when VolumeTags.isInTrash(a.tags()) ->
           List.of("trash", "purge", a.name(), "--yes");
       case Delete a -> deleteWords(a.snapshot(), a.name());

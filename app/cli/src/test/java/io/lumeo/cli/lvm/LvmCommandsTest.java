@@ -417,12 +417,12 @@ class LvmCommandsTest {
   private void breakBefore(String word, String line) {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains(word)) {
-        throw new SimulatedHost.Killed();
+        throw new SimulatedHost.SimulatedCrash();
       }
     });
     try {
       lumeo.run(line.split(" ", -1));
-    } catch (SimulatedHost.Killed thatIsWanted) {
+    } catch (SimulatedHost.SimulatedCrash thatIsWanted) {
       assertThat(thatIsWanted).isNotNull();
     }
     host.beforeEachChange(arguments -> {});
@@ -516,7 +516,7 @@ class LvmCommandsTest {
     "HANGS,9,did not end in time",
     "NOT_STARTED,5,could not be started"
   })
-  void aHostInTroubleHasItsExitCode(SimulatedHost.Trouble trouble, int exitCode, String message) {
+  void aHostInTroubleHasItsExitCode(SimulatedHost.InjectedFault trouble, int exitCode, String message) {
     host.inject(trouble, 0);
     lumeo.fails(exitCode, message, "host show");
   }

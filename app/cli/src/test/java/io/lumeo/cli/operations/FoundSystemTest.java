@@ -119,11 +119,11 @@ class FoundSystemTest {
 
   @Test
   void aSystemThatDoesNotAnswerIsNoAllClearAndHidesNoOther() {
-    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     assertThat(lumeo.run("doctor", "--nagios").out()).startsWith("LUMEO UNKNOWN");
     fill();
 
-    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     var outcome = lumeo.run("doctor");
 
     assertThat(outcome.out()).contains(FULL, "not examined: lumeo doctor local");

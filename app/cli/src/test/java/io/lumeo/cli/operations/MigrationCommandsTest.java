@@ -246,7 +246,7 @@ class MigrationCommandsTest {
     assertThat(lumeo.now).isEqualTo(began.plusSeconds(5));
     host.beforeEachChange(arguments -> {
       if (arguments.toString().matches(".*mail-new-\\w+, mail\\b.*")) {
-        throw new SimulatedHost.Killed();
+        throw new SimulatedHost.SimulatedCrash();
       }
     });
     assertThat(lumeo.run("migration", "finish", "here:mail", "--", "/bin/stop").exitCode())

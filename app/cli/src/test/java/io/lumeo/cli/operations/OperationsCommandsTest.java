@@ -311,7 +311,7 @@ class OperationsCommandsTest {
   void aPlanThatWasCutIsRecordedAndSoIsItsEnd() throws IOException {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains("resize2fs")) {
-        throw new SimulatedHost.Killed();
+        throw new SimulatedHost.SimulatedCrash();
       }
     });
     assertThat(lumeo.run("volume", "resize", "vg/data", "+40M").exitCode()).isNotZero();
@@ -547,11 +547,11 @@ class OperationsCommandsTest {
     var nagios = lumeo.run("doctor", "--nagios", "--config", "none");
     assertThat(nagios.out()).startsWith("LUMEO WARNING: ").contains(" | 'vg/pool data'=10.00%;80");
     assertThat(nagios.exitCode()).isEqualTo(1);
-    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     var unknown = lumeo.run("doctor", "--nagios");
     assertThat(unknown.out()).startsWith("LUMEO UNKNOWN: ");
     assertThat(unknown.exitCode()).isEqualTo(3);
-    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     lumeo.fails(15, "does not answer", "doctor");
   }
 
@@ -695,7 +695,7 @@ class OperationsCommandsTest {
 
   @Test
   void aHostThatDoesNotAnswerKeepsNoOtherFromItsTurn() {
-    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     var grown = lumeo.run("grow", "run");
     assertThat(grown.exitCode()).isEqualTo(15);
     assertThat(grown.out()).containsPattern("here +- +failed +");

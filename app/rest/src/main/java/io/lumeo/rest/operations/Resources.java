@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.ManagedSystems;
 import io.lumeo.service.server.MonitoringService;
@@ -16,7 +16,7 @@ public final class Resources {
   /// The tree `/api/v1/systems`. It needs no agent and no state, so every server has it.
   ///
   /// @param pool that the server serves
-  public static ResourceGroup ofStorage(ServedSystems systems, Optional<? extends OpenPool> pool) {
+  public static ResourceGroup ofStorage(ServedSystems systems, Optional<? extends PoolHandle> pool) {
     var all =
         join(
             new SystemResources(systems),

@@ -7,7 +7,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.StatusView;
+import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.ServedPoolService;
@@ -32,9 +32,9 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
                 POOL + "/details",
                 "returns a pool's files, mode and counters",
                 call -> ApiResponse.ok(served.pool(call.pathParam("system"), call.pathParam("pool"))))
-            .produces(BodyType.one(io.lumeo.pools.PoolView.class)),
+            .produces(BodyType.one(io.lumeo.pools.ThinPoolView.class)),
         ApiRoute.of("GET", POOL + "/status", "returns a pool's dm-thin status line", this::status)
-            .produces(BodyType.one(StatusView.class)),
+            .produces(BodyType.one(PoolStatusLineView.class)),
         ApiRoute.of("GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
             .queryParam("parts", "integer")
             .produces(BodyType.one(AllocationView.class)),

@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -17,7 +17,7 @@ public final class Clients {
     return new ServerClient(server, token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
   }
 
-  public static StorageSystem remote(ServerClient client, PoolSystem here) {
+  public static StorageSystem remote(ServerClient client, PoolStorageSystem here) {
     return new RemoteSystem(
         here.name(), client, pool -> here.inspectionsThrough(pool, client::open));
   }

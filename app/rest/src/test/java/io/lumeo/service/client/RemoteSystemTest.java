@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
@@ -101,7 +101,7 @@ class RemoteSystemTest {
             Instant.EPOCH,
             NetworkNamespace.OWN);
     var local =
-        new PoolSystem(
+        new PoolStorageSystem(
             "pool",
             DirectoryPool.files(directory),
             directory,

@@ -32,7 +32,7 @@ public final class ClusterDriver implements StorageDriver {
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageSystemException {
-    return new ClusterSystem(name, credentials(name, options), null, state, clock);
+    return new ClusterStorageSystem(name, credentials(name, options), null, state, clock);
   }
 
   @Override
@@ -43,7 +43,7 @@ public final class ClusterDriver implements StorageDriver {
       InstantSource clock,
       VolumeInspector host)
       throws StorageSystemException {
-    return new ClusterSystem(name, credentials(name, options), host, state, clock);
+    return new ClusterStorageSystem(name, credentials(name, options), host, state, clock);
   }
 
   /// Returns the cluster directory if the credentials are in its `admin` subdirectory. Credentials

@@ -33,17 +33,17 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       found.problems.add(
           Problem.of(
               ProblemCode.NO_QUORUM,
-              ClusterInventory.POOL,
+              ClusterInventoryMapper.POOL,
               "no quorum of masters, so this information may be outdated",
               RemedyAction.EXPLAIN_MASTER_EXPORT
                   .of()
                   .withInstruction(
                       "Start any masters that are stopped, and check the network. If most have lost their directories, recover from a remaining one: {command}")));
     } else if (status.haltReason().isPresent()) {
-      found.problems.add(StatusAlerts.alertOf(status.haltReason().orElseThrow()));
+      found.problems.add(StatusAlertMapper.alertOf(status.haltReason().orElseThrow()));
     } else {
-      found.extents(status.healing());
-      found.nodes();
+      found.checkExtents(status.healing());
+      found.checkNodes();
       found.problems.sort(Comparator.comparing(Problem::code));
     }
     return found;
@@ -71,10 +71,10 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     if (status.isHealthy()) {
       return lacksUsableSpace() ? new HealthStatus(HealthStatus.State.WARNING, NO_USABLE_SPACE) : HealthStatus.ok();
     }
-    var unheard = status.suspectedDatanodes();
-    if (!unheard.isEmpty()) {
+    var unresponsive = status.suspectedDatanodes();
+    if (!unresponsive.isEmpty()) {
       return new HealthStatus(
-          HealthStatus.State.DEGRADED, "%s is not responding and may be down".formatted(unheard.getFirst()));
+          HealthStatus.State.DEGRADED, "%s is not responding and may be down".formatted(unresponsive.getFirst()));
     }
     int degraded = status.healing().degraded();
     return degraded == 0
@@ -88,10 +88,10 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
   /// Returns the problems with remedies targeted at this cluster. Per-volume problems are
   /// suppressed, because one failed datanode would raise thousands of alerts.
   ///
-  /// @param silences the reasons why nodes are unreachable, by node name
-  HealthCheckResult result(RemedyAdvisor advisor, Map<String, String> silences) {
+  /// @param probeResults the reasons why nodes are unreachable, by node name
+  HealthCheckResult result(RemedyAdvisor advisor, Map<String, String> probeResults) {
     var collector = new ProblemCollector(advisor.inventory());
-    for (var problem : findings(silences)) {
+    for (var problem : allProblems(probeResults)) {
       var remedies =
           Stream.concat(
                   problem.remedies().stream(), Stream.of(RemedyAction.SHOW_CLUSTER.of().readOnly()))
@@ -118,13 +118,13 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
   }
 
   /// Returns the problems with their causes, plus those that do not affect cluster health.
-  List<Problem> findings(Map<String, String> silences) {
+  List<Problem> allProblems(Map<String, String> probeResults) {
     var all = new ArrayList<Problem>();
     for (var problem : problems) {
       var reasons =
           switch (problem.code()) {
-            case NODE_DOWN -> Stream.ofNullable(silences.get(problem.subject()));
-            case NO_QUORUM -> silences.values().stream();
+            case NODE_DOWN -> Stream.ofNullable(probeResults.get(problem.subject()));
+            case NO_QUORUM -> probeResults.values().stream();
             default -> Stream.<String>empty();
           };
       var detail =
@@ -133,12 +133,12 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     }
     for (var datanode : status.datanodes()) {
       var node = datanode.status().node();
-      if (datanode.up() && silences.containsKey(node)) {
+      if (datanode.up() && probeResults.containsKey(node)) {
         all.add(
             Problem.of(
                 ProblemCode.NODE_DOWN,
                 node,
-                "the heartbeats of %s do not arrive; %s".formatted(node, silences.get(node)),
+                "the heartbeats of %s do not arrive; %s".formatted(node, probeResults.get(node)),
                 Remedy.manual("Fix the network path from that datanode to the masters.")));
       }
       if (status.hasAsyncWal(node)) {
@@ -153,7 +153,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       }
     }
     if (!status.stale()) {
-      new StatusAlerts(status, all).addAll();
+      new StatusAlertMapper(status, all).addAll();
     }
     if (!health().isOk() && all.stream().allMatch(it -> it.severity() == Severity.INFO)) {
       all.add(healthProblem());
@@ -164,11 +164,11 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       all.add(
           Problem.of(
               ProblemCode.VERSIONS_MIXED,
-              ClusterInventory.POOL,
+              ClusterInventoryMapper.POOL,
               "the nodes run these versions: %s".formatted(String.join(", ", versions)),
               Remedy.manual("Finish the upgrade.")));
     }
-    all.addAll(Slowness.of(status.datanodeStats()));
+    all.addAll(BottleneckDetector.detect(status.datanodeStats()));
     return all;
   }
 
@@ -179,13 +179,13 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     if (lacksUsableSpace() && status.isHealthy()) {
       return Problem.of(
           ProblemCode.DISK_NEARLY_FULL,
-          ClusterInventory.POOL,
+          ClusterInventoryMapper.POOL,
           reason,
           Remedy.manual("Delete snapshots, rebalance, or add a disk or a datanode."));
     }
     boolean isPlanned =
         status.datanodes().stream().anyMatch(node -> node.mode() == NodeMode.MAINTENANCE);
-    return Problem.of(ProblemCode.CLUSTER_PROBLEM, ClusterInventory.POOL, reason)
+    return Problem.of(ProblemCode.CLUSTER_PROBLEM, ClusterInventoryMapper.POOL, reason)
         .withSeverity(isPlanned ? Severity.INFO : Severity.WARNING);
   }
 
@@ -195,11 +195,11 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
   }
 
-  private void extents(ClusterStatus.RepairStatus healing) {
+  private void checkExtents(ClusterStatus.RepairStatus healing) {
     if (healing.unavailable() > 0) {
       add(
           ProblemCode.DATA_UNAVAILABLE,
-          ClusterInventory.POOL,
+          ClusterInventoryMapper.POOL,
           "%d extents have no available replica; affected volumes: %s"
               .formatted(healing.unavailable(), String.join(", ", healing.unreadableVolumes())),
           "Start the datanodes that are down; do not remove them or wipe their disks.");
@@ -207,7 +207,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
       add(
           ProblemCode.REPLICAS_MISSING,
-          ClusterInventory.POOL,
+          ClusterInventoryMapper.POOL,
           "%d extents are under-replicated; %s"
               .formatted(healing.degraded(), healing.waiting().getFirst().reason()),
           "Bring a datanode back, or add one with free space.");
@@ -215,23 +215,23 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     if (healing.damaged() > 0) {
       add(
           ProblemCode.REPLICA_DAMAGED,
-          ClusterInventory.POOL,
+          ClusterInventoryMapper.POOL,
           "%d replicas have damaged blocks".formatted(healing.damaged()),
           "If they are not repaired automatically, no replica has those blocks; restore"
               + " the volume from a backup.");
     }
   }
 
-  private void nodes() {
+  private void checkNodes() {
     for (var datanode : status.datanodes()) {
       var node = datanode.status().node();
-      if (!datanode.up() && !isExpectedAway(datanode)) {
-        down(node);
+      if (!datanode.up() && !isExpectedDown(datanode)) {
+        addNodeDown(node);
       }
       for (var disk : datanode.status().disks()) {
         if (disk.isOutOfSpace()) {
           problems.add(
-              StatusAlerts.alertOf(ClusterProblems.datanodeFileSystemFull(disk.name(), node)));
+              StatusAlertMapper.alertOf(ClusterProblems.datanodeFileSystemFull(disk.name(), node)));
         } else if (disk.failure() != null) {
           add(
               ProblemCode.DISK_FAILED,
@@ -241,13 +241,13 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
         }
       }
     }
-    status.masters().silent().forEach(this::down);
+    status.masters().silent().forEach(this::addNodeDown);
     status.gateways().stream()
         .filter(gateway -> !gateway.up())
-        .forEach(gateway -> down(gateway.node()));
+        .forEach(gateway -> addNodeDown(gateway.node()));
   }
 
-  private boolean isExpectedAway(ClusterStatus.DatanodeInfo datanode) {
+  private boolean isExpectedDown(ClusterStatus.DatanodeInfo datanode) {
     return switch (datanode.mode()) {
       case IN_SERVICE -> false;
       case MAINTENANCE -> !status.healing().overdueDatanodes().contains(datanode.status().node());
@@ -255,7 +255,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     };
   }
 
-  private void down(String node) {
+  private void addNodeDown(String node) {
     add(
         ProblemCode.NODE_DOWN,
         node,

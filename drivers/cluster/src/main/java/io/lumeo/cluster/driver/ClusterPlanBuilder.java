@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
 /// Builds plans for a cluster. The masters apply a plan as one atomic batch, so a step is only a
 /// title.
 final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
-  private final Catalog catalog;
+  private final VolumeLookup catalog;
   private final long sequence;
   private final List<ClusterVolumeChange> batch = new ArrayList<>();
   private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
   private final Map<String, VolumeInfo> known = new HashMap<>();
 
   /// @param sequence the masters' sequence number when the plan was made
-  ClusterPlanBuilder(PlanId id, long sequence, Catalog catalog) {
+  ClusterPlanBuilder(PlanId id, long sequence, VolumeLookup catalog) {
     super(id);
     this.sequence = sequence;
     this.catalog = catalog;
   }
 
-  /// Reads each volume once, so that [#guarding] requires the tags that the rules have checked.
-  Catalog catalog() {
+  /// Reads each volume once, so that [#requireUnchangedTags] requires the tags that the rules have checked.
+  VolumeLookup catalog() {
     return uuid -> {
       if (!known.containsKey(uuid)) {
         catalog.find(uuid).ifPresent(volume -> known.put(uuid, volume));
@@ -68,9 +68,9 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     var volume = catalog().get(update.uuid());
     Boolean trashed = (update.entersTrash() || update.leavesTrash()) ? update.entersTrash() : null;
     if (trashed != null || volume.trashed()) {
-      guarding(volume);
+      requireUnchangedTags(volume);
     }
-    touching(volume)
+    requireVolume(volume)
         .step(
             update.title(),
             new ClusterVolumeChange.Update(
@@ -86,7 +86,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   protected ClusterPlanBuilder remove(String uuid) throws StorageSystemException {
     var volume = catalog().get(uuid);
     var name = volume.ref().name();
-    return guarding(volume)
+    return requireUnchangedTags(volume)
         .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
         .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(uuid))
         .expect("'%s' is removed", name)
@@ -97,7 +97,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     return sequence;
   }
 
-  ClusterPlanBuilder touching(VolumeInfo volume) {
+  ClusterPlanBuilder requireVolume(VolumeInfo volume) {
     addVolume(volume.uuid());
     sizesBefore.put(volume.uuid(), volume.sizeBytes());
     return require("'%s' has UUID %s", volume.name(), volume.uuid());
@@ -105,9 +105,9 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
 
   /// Also requires unchanged tags, so that the masters reject the batch after a concurrent hold or
   /// restore from any client.
-  ClusterPlanBuilder guarding(VolumeInfo volume) {
+  ClusterPlanBuilder requireUnchangedTags(VolumeInfo volume) {
     batch.addFirst(new ClusterVolumeChange.RequireTags(volume.uuid(), volume.tags()));
-    return touching(volume);
+    return requireVolume(volume);
   }
 
   /// Adds a step that runs on the client.
@@ -121,7 +121,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   /// Returns a deterministic UUID for a volume that this plan creates.
-  String made(String name) {
+  String newVolumeUuid(String name) {
     var uuid =
         UUID.nameUUIDFromBytes((id() + "/" + name).getBytes(StandardCharsets.UTF_8)).toString();
     addVolume(uuid);
@@ -141,7 +141,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   /// Describes the steps for error messages: `create volume 'db' of 1 GiB`.
-  String what() {
+  String description() {
     return String.join(", ", steps());
   }
 

@@ -15,15 +15,15 @@ import java.util.TreeSet;
 /// Free space and volume use are checked by the masters, atomically with the change.
 ///
 /// @param pool the cluster UUID
-record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
-  ClusterPlanner(String pool, ClusterPlanBuilder draft) {
-    this(pool, draft.catalog(), draft);
+record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
+  ClusterPlanner(String pool, ClusterPlanBuilder builder) {
+    this(pool, builder.catalog(), builder);
   }
 
   ClusterPlanBuilder plan(Change change) throws StorageSystemException {
-    draft.checkNoIncompleteCopy(change);
-    var creation = new CreationPlans(pool, volumes, draft);
-    var trash = new TrashPlanner<>(draft);
+    builder.checkNoIncompleteCopy(change);
+    var creation = new VolumeCreationPlanner(pool, volumes, builder);
+    var trash = new TrashPlanner<>(builder);
     return switch (change) {
       case Change.CreateVolume c -> creation.volume(c);
       case Change.CreateSnapshot c -> creation.snapshots(List.of(c));
@@ -35,16 +35,16 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
       case Change.Trim c -> trim(c);
-      case Change.Rename c -> draft.rename(c);
-      case Change.SetTags c -> draft.setTags(c);
+      case Change.Rename c -> builder.rename(c);
+      case Change.SetTags c -> builder.setTags(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
-          draft.note("'%s' is already active", volumes.get(c.volume()).name());
-      case Change.Activate c -> shutOutGateways(c.volume(), creation);
-      case Change.GrowFileSystem _ -> throw seesNoFileSystems();
+          builder.note("'%s' is already active", volumes.get(c.volume()).name());
+      case Change.Activate c -> fenceGateways(c.volume(), creation);
+      case Change.GrowFileSystem _ -> throw fileSystemResizeUnsupported();
       case Change.ExtendPoolData _, Change.AddDevices _, Change.SetAutoExtend _ ->
           throw new Unsupported("a cluster's pool cannot be extended directly; add a disk or a datanode");
       case Change.ShrinkVolume _,
@@ -66,7 +66,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     };
   }
 
-  private static Unsupported seesNoFileSystems() {
+  private static Unsupported fileSystemResizeUnsupported() {
     return new Unsupported(
         "a cluster cannot resize file systems; extend only the volume, then grow the file"
             + " system where it is mounted");
@@ -76,51 +76,51 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     var volume = writable(change.volume());
 
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
-      throw seesNoFileSystems();
+      throw fileSystemResizeUnsupported();
     }
-    draft.touching(volume);
+    builder.requireVolume(volume);
     var grow = new ClusterVolumeChange.Grow(volume.uuid(), change.sizeBytes());
-    var title = draft.describeExtension(change, volume.sizeBytes());
+    var title = builder.describeExtension(change, volume.sizeBytes());
     return title.isEmpty()
-        ? draft
-        : draft
+        ? builder
+        : builder
             .step(title.get(), grow)
             .note(
                 "clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private ClusterPlanBuilder rollBack(Change.RollBack change, CreationPlans creation)
+  private ClusterPlanBuilder rollBack(Change.RollBack change, VolumeCreationPlanner creation)
       throws StorageSystemException {
     var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
-    draft.touching(volume).require("'%s' has UUID %s", snapshot.name(), snapshot.uuid());
+    builder.requireVolume(volume).require("'%s' has UUID %s", snapshot.name(), snapshot.uuid());
     var safety = change.safetySnapshot();
     if (safety != null) {
       creation.snapshots(
           List.of(
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
-    draft.step(
-        draft.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+    builder.step(
+        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         new ClusterVolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
 
     if (!change.keepSnapshot()) {
-      new TrashPlanner<>(draft).delete(new Change.Delete(snapshot.uuid()));
+      new TrashPlanner<>(builder).delete(new Change.Delete(snapshot.uuid()));
     }
-    return draft;
+    return builder;
   }
 
   /// A partitioned gateway keeps its clients and would resume its lease on return. A rollback
   /// prevents that and is rejected while a lease is held, so this rolls back to the current
   /// content.
-  private ClusterPlanBuilder shutOutGateways(String uuid, CreationPlans creation)
+  private ClusterPlanBuilder fenceGateways(String uuid, VolumeCreationPlanner creation)
       throws StorageSystemException {
     var volume = writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();
     creation.snapshots(
         List.of(new Change.CreateSnapshot(uuid, name, null, true, true, new TreeSet<>())));
-    var present = draft.made(name);
-    return draft
+    var present = builder.newVolumeUuid(name);
+    return builder
         .step(
             "roll '%s' back to '%s'".formatted(volume.name(), name),
             new ClusterVolumeChange.Rollback(volume.uuid(), present))
@@ -130,8 +130,8 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
 
   private ClusterPlanBuilder trim(Change.Trim change) throws StorageSystemException {
     var volume = writable(change.volume());
-    return draft
-        .touching(volume)
+    return builder
+        .requireVolume(volume)
         .step("deallocate the zeroed blocks of '%s'".formatted(volume.name()))
         .expect("the zero-filled blocks of '%s' are freed", volume.name())
         .note("the volume is unavailable to clients during the trim")
@@ -141,7 +141,7 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   }
 
   private VolumeInfo writable(String uuid) throws StorageSystemException {
-    draft.checkWritable(uuid);
+    builder.checkWritable(uuid);
     return volumes.get(uuid);
   }
 }

@@ -30,20 +30,20 @@ public record ClusterView(
     long repairBytesPerSecond,
     UsableSpace usable,
     ClusterStatus.SpaceUsage space,
-    Healing healing,
+    RepairSummary healing,
     List<NodeView> nodes) {
   /// The repair status.
   ///
   /// @param degraded under-replicated extents
   /// @param unavailable extents with no available replica
-  /// @param mendedReplicas damaged replicas that this leader has repaired
+  /// @param repairedReplicas damaged replicas that this leader has repaired
   /// @param waiting the reasons why repair, decommissioning or rebalancing is blocked
-  public record Healing(
+  public record RepairSummary(
       int extents,
       int degraded,
       int unavailable,
       int damaged,
-      long mendedReplicas,
+      long repairedReplicas,
       List<ClusterStatus.CopyProgress> copies,
       List<ClusterStatus.WaitReason> waiting) {}
 
@@ -63,7 +63,7 @@ public record ClusterView(
         healing.bytesPerSecond(),
         UsableSpace.of(status),
         status.space(),
-        new Healing(
+        new RepairSummary(
             healing.extents(),
             healing.degraded(),
             healing.unavailable(),

@@ -83,25 +83,25 @@ public record NodeView(
   }
 
   private static NodeView of(ClusterStatus.DatanodeInfo datanode, ClusterStatus status) {
-    var told = datanode.status();
+    var reported = datanode.status();
     return new NodeView(
-        told.node(),
+        reported.node(),
         PeerIdentity.Role.DATANODE,
         state(datanode.up(), status),
         false,
-        told.address(),
-        told.host(),
-        told.zone(),
+        reported.address(),
+        reported.host(),
+        reported.zone(),
         datanode.mode(),
         datanode.space(),
-        told.disks(),
+        reported.disks(),
         datanode.extents(),
         datanode.safeToStop() && !status.stale(),
         datanode.remainingExtents(),
         null,
         null,
-        version(told.node(), status),
-        status.hasAsyncWal(told.node()));
+        version(reported.node(), status),
+        status.hasAsyncWal(reported.node()));
   }
 
   private static NodeView of(ClusterStatus.GatewayInfo gateway, ClusterStatus status) {

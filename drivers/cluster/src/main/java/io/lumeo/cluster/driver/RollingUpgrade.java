@@ -26,42 +26,42 @@ import java.util.function.Consumer;
 /// continues with the nodes that still run another version. Not thread-safe.
 public final class RollingUpgrade {
   private static final List<Role> ORDER = List.of(Role.DATANODE, Role.GATEWAY, Role.MASTER);
-  private static final Duration PAUSE = Duration.ofMillis(250);
-  private static final Duration ANSWER = Duration.ofSeconds(15);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
   /// A node to restart.
   ///
   /// @param address `host:port`
-  /// @param runs its version now
-  public record Step(String node, Role role, String address, String runs) {}
+  /// @param currentVersion its version now
+  public record UpgradeStep(String node, Role role, String address, String currentVersion) {}
 
   /// Stops a node cleanly and starts it with the new program. It need not wait until that runs.
   @FunctionalInterface
-  public interface Restart {
+  public interface NodeRestarter {
     /// Restarts the node.
     ///
     /// @throws StorageSystemException if the restart fails
-    void of(Step step) throws StorageSystemException;
+    void restart(UpgradeStep step) throws StorageSystemException;
   }
 
   /// The settings of an upgrade.
   ///
-  /// @param patience the timeout for each wait, such as for a node to return
+  /// @param timeout the timeout for each wait, such as for a node to return
   /// @param progress receives a line for each step and wait reason
-  /// @param stopAsked cancels the upgrade at its next wait
+  /// @param cancelled cancels the upgrade at its next wait
   public record Settings(
-      Restart restart, Duration patience, Consumer<String> progress, BooleanSupplier stopAsked) {}
+      NodeRestarter restart, Duration timeout, Consumer<String> progress, BooleanSupplier cancelled) {}
 
   /// Returns the reason to keep waiting, if any.
   @FunctionalInterface
-  private interface Obstacle {
+  private interface BlockerCheck {
     Optional<String> find() throws StorageSystemException;
   }
 
-  private final Masters masters;
+  private final MasterConnection masters;
   private final Settings settings;
 
-  RollingUpgrade(Masters masters, Settings settings) {
+  RollingUpgrade(MasterConnection masters, Settings settings) {
     this.masters = masters;
     this.settings = settings;
   }
@@ -71,19 +71,19 @@ public final class RollingUpgrade {
   /// @param all whether to include nodes that already run this version
   /// @throws StorageSystemException.Refused if a node is down, its version is newer or too old, or a
   ///     restart would make data unavailable
-  public List<Step> plan(boolean all) throws StorageSystemException {
+  public List<UpgradeStep> plan(boolean all) throws StorageSystemException {
     var status = masters.status();
-    var steps = new ArrayList<Step>();
-    requireNone(absence(status));
+    var steps = new ArrayList<UpgradeStep>();
+    requireNone(availabilityBlocker(status));
     for (var node : NodeView.all(status)) {
-      var software = greet(node.name(), node.address()).software();
-      requireNone(unfit(node.name(), software));
+      var software = handshake(node.name(), node.address()).software();
+      requireNone(versionBlocker(node.name(), software));
       if (all || !software.equals(SoftwareVersion.CURRENT)) {
         // A running repair may still add a replica; the node's restart waits for it.
-        if (healing(status).isEmpty()) {
-          requireNone(soleReplica(node));
+        if (repairBlocker(status).isEmpty()) {
+          requireNone(soleReplicaBlocker(node));
         }
-        steps.add(new Step(node.name(), node.role(), node.address(), software.toString()));
+        steps.add(new UpgradeStep(node.name(), node.role(), node.address(), software.toString()));
       }
     }
     steps.sort(order(status));
@@ -94,28 +94,28 @@ public final class RollingUpgrade {
   /// cluster can repair the data of one that does not return.
   ///
   /// @throws StorageSystemException.PartiallyApplied with the cause and the remaining nodes
-  public void run(List<Step> plan) throws StorageSystemException {
-    var left = new ArrayList<>(plan);
+  public void run(List<UpgradeStep> plan) throws StorageSystemException {
+    var remaining = new ArrayList<>(plan);
     try {
-      while (!left.isEmpty()) {
-        awaitWell();
-        left.sort(order(masters.status())); // another master may lead by now
-        var step = left.getFirst();
-        int number = plan.size() - left.size() + 1;
+      while (!remaining.isEmpty()) {
+        awaitHealthy();
+        remaining.sort(order(masters.status())); // another master may lead by now
+        var step = remaining.getFirst();
+        int number = plan.size() - remaining.size() + 1;
         settings
             .progress()
             .accept("%d/%d restarting %s".formatted(number, plan.size(), step.node()));
         switch (step.role()) {
-          case DATANODE -> datanode(step);
-          case GATEWAY -> gateway(step);
-          case MASTER -> master(step);
+          case DATANODE -> upgradeDatanode(step);
+          case GATEWAY -> upgradeGateway(step);
+          case MASTER -> upgradeMaster(step);
           case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(step + " is not a node");
         }
-        left.removeFirst();
+        remaining.removeFirst();
       }
-      awaitWell();
+      awaitHealthy();
     } catch (StorageSystemException cause) {
-      var names = left.stream().map(Step::node).toList();
+      var names = remaining.stream().map(UpgradeStep::node).toList();
       throw new StorageSystemException.PartiallyApplied(
           "the upgrade stopped: %s; run it again to resume; nodes left: %s"
               .formatted(cause.getMessage(), names.isEmpty() ? "0" : String.join(", ", names)),
@@ -123,12 +123,12 @@ public final class RollingUpgrade {
     }
   }
 
-  private void datanode(Step step) throws StorageSystemException {
+  private void upgradeDatanode(UpgradeStep step) throws StorageSystemException {
     var node = step.node();
     long before = incarnation(node);
-    try (var _ = new Maintenance(node)) {
+    try (var _ = new MaintenanceGuard(node)) {
       setMode(node, NodeMode.MAINTENANCE);
-      await(() -> soleReplica(ClusterView.of(masters.status()).node(node)));
+      await(() -> soleReplicaBlocker(ClusterView.of(masters.status()).node(node)));
       restart(step);
       await(
           () -> unless(incarnation(node) != before, "waiting for a heartbeat from %s", node));
@@ -136,21 +136,21 @@ public final class RollingUpgrade {
   }
 
   /// The leader counts the old process as up for a while, so the new one must outlast that.
-  private void gateway(Step step) throws StorageSystemException {
+  private void upgradeGateway(UpgradeStep step) throws StorageSystemException {
     restart(step);
     long end = System.nanoTime() + masters.status().timings().down().toNanos();
     await(() -> unless(System.nanoTime() - end > 0, "checking that %s stays up", step.node()));
   }
 
-  private void master(Step step) throws StorageSystemException {
+  private void upgradeMaster(UpgradeStep step) throws StorageSystemException {
     long committed = masters.status().masters().appliedIndex();
     restart(step);
     await(() -> {
       var own =
           masters
-              .with(
+              .withClient(
                   "contact " + step.node(),
-                  client -> client.call(step.address(), new AdminRequest.GetStatus(true), ANSWER))
+                  client -> client.call(step.address(), new AdminRequest.GetStatus(true), REQUEST_TIMEOUT))
               .masters();
       return unless(
           own.leader() != null && own.appliedIndex() >= committed,
@@ -159,12 +159,12 @@ public final class RollingUpgrade {
     });
   }
 
-  private void restart(Step step) throws StorageSystemException {
+  private void restart(UpgradeStep step) throws StorageSystemException {
     var node = step.node();
-    var before = greet(node, step.address());
-    settings.restart().of(step);
+    var before = handshake(node, step.address());
+    settings.restart().restart(step);
     await(() -> {
-      var now = greet(node, step.address());
+      var now = handshake(node, step.address());
       if (!now.equals(before) && !now.software().equals(SoftwareVersion.CURRENT)) {
         throw new StorageSystemException.Refused(
             "%s restarted with %s; install %s on its machine"
@@ -174,44 +174,44 @@ public final class RollingUpgrade {
     });
   }
 
-  private void awaitWell() throws StorageSystemException {
+  private void awaitHealthy() throws StorageSystemException {
     await(() -> {
       var status = masters.status();
-      return absence(status).or(() -> healing(status));
+      return availabilityBlocker(status).or(() -> repairBlocker(status));
     });
   }
 
-  private void await(Obstacle obstacle) throws StorageSystemException {
-    var window = new RetryWindow(settings.patience(), PAUSE);
-    var said = "";
+  private void await(BlockerCheck blocker) throws StorageSystemException {
+    var window = new RetryWindow(settings.timeout(), POLL_INTERVAL);
+    var lastReason = "";
     while (true) {
-      if (settings.stopAsked().getAsBoolean()) {
+      if (settings.cancelled().getAsBoolean()) {
         throw new StorageSystemException.Cancelled("it was cancelled");
       }
-      var found = look(obstacle);
+      var found = poll(blocker);
       if (found.isEmpty()) {
         return;
       }
-      if (!found.get().equals(said)) {
-        said = found.get();
-        settings.progress().accept("    " + said);
+      if (!found.get().equals(lastReason)) {
+        lastReason = found.get();
+        settings.progress().accept("    " + lastReason);
       }
       if (!window.awaitNextAttempt()) {
         throw new StorageSystemException.TimedOut(
-            "timed out after %s: %s".formatted(UnitFormat.format(settings.patience()), said));
+            "timed out after %s: %s".formatted(UnitFormat.format(settings.timeout()), lastReason));
       }
     }
   }
 
-  private static Optional<String> look(Obstacle obstacle) throws StorageSystemException {
+  private static Optional<String> poll(BlockerCheck blocker) throws StorageSystemException {
     try {
-      return obstacle.find();
-    } catch (StorageSystemException.Unreachable away) {
-      return Optional.of(String.valueOf(away.getMessage()));
+      return blocker.find();
+    } catch (StorageSystemException.Unreachable unreachable) {
+      return Optional.of(String.valueOf(unreachable.getMessage()));
     }
   }
 
-  private static Optional<String> absence(ClusterStatus status) {
+  private static Optional<String> availabilityBlocker(ClusterStatus status) {
     if (status.stale()) {
       return Optional.of("the cluster has no leader");
     }
@@ -227,44 +227,44 @@ public final class RollingUpgrade {
     return Optional.empty();
   }
 
-  private static Optional<String> healing(ClusterStatus status) {
-    int unwell = status.healing().degraded() + status.healing().damaged();
-    return unless(unwell == 0, "%d extents have a missing or damaged replica", unwell);
+  private static Optional<String> repairBlocker(ClusterStatus status) {
+    int unhealthy = status.healing().degraded() + status.healing().damaged();
+    return unless(unhealthy == 0, "%d extents have a missing or damaged replica", unhealthy);
   }
 
-  private static Optional<String> unfit(String node, SoftwareVersion software) {
+  private static Optional<String> versionBlocker(String node, SoftwareVersion software) {
     var target = SoftwareVersion.CURRENT.protocol();
     return target.isBefore(software.protocol())
         ? Optional.of("%s runs %s, and downgrades are not supported".formatted(node, software))
         : software.protocol().conflictWith(target);
   }
 
-  private static Optional<String> soleReplica(NodeView node) {
+  private static Optional<String> soleReplicaBlocker(NodeView node) {
     return unless(
         !Boolean.FALSE.equals(node.safeToStop()),
         "%s has the only current replica of some extents",
         node.name());
   }
 
-  private static Optional<String> unless(boolean holds, String obstacle, Object subject) {
-    return holds ? Optional.empty() : Optional.of(obstacle.formatted(subject));
+  private static Optional<String> unless(boolean holds, String blocker, Object subject) {
+    return holds ? Optional.empty() : Optional.of(blocker.formatted(subject));
   }
 
-  private static void requireNone(Optional<String> obstacle) throws StorageSystemException {
-    if (obstacle.isPresent()) {
+  private static void requireNone(Optional<String> blocker) throws StorageSystemException {
+    if (blocker.isPresent()) {
       throw new StorageSystemException.Refused(
-          "cannot start the upgrade: %s".formatted(obstacle.get()),
+          "cannot start the upgrade: %s".formatted(blocker.get()),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
   }
 
-  private static Comparator<Step> order(ClusterStatus status) {
-    return Comparator.<Step>comparingInt(step -> ORDER.indexOf(step.role()))
+  private static Comparator<UpgradeStep> order(ClusterStatus status) {
+    return Comparator.<UpgradeStep>comparingInt(step -> ORDER.indexOf(step.role()))
         .thenComparing(step -> step.node().equals(status.masters().leader()));
   }
 
-  private RpcHandshake greet(String node, String address) throws StorageSystemException {
-    return masters.with("contact " + node, client -> client.handshake(address, ANSWER));
+  private RpcHandshake handshake(String node, String address) throws StorageSystemException {
+    return masters.withClient("contact " + node, client -> client.handshake(address, REQUEST_TIMEOUT));
   }
 
   private long incarnation(String node) throws StorageSystemException {
@@ -281,10 +281,10 @@ public final class RollingUpgrade {
   }
 
   /// Ends the maintenance of a datanode when it is closed.
-  private final class Maintenance implements AutoCloseable {
+  private final class MaintenanceGuard implements AutoCloseable {
     private final String node;
 
-    Maintenance(String node) {
+    MaintenanceGuard(String node) {
       this.node = node;
     }
 

@@ -13,15 +13,15 @@ import java.util.stream.LongStream;
 /// @param replicas of each byte: the default, or the number of those datanodes if that is smaller
 public record UsableSpace(long sizeBytes, long freeBytes, int replicas) {
   static UsableSpace of(ClusterStatus status) {
-    var unheard = status.suspectedDatanodes();
+    var unresponsive = status.suspectedDatanodes();
     var nodes =
         status.datanodes().stream()
             .filter(node -> node.up() && node.mode() == NodeMode.IN_SERVICE)
-            .filter(node -> !unheard.contains(node.status().node()))
+            .filter(node -> !unresponsive.contains(node.status().node()))
             .map(ClusterStatus.DatanodeInfo::space)
             .filter(space -> space.validBytes() > 0)
             .toList();
-    int replicas = Math.clamp(nodes.size(), 1, VolumeOptions.DEFAULT_REPLICAS);
+    int replicas = Math.clamp(nodes.size(), 1, ClusterVolumeOptions.DEFAULT_REPLICAS);
     return new UsableSpace(
         placeableBytes(nodes, replicas, it -> it.validBytes() - it.reserveBytes()),
         placeableBytes(

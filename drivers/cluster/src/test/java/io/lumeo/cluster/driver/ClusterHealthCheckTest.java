@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterHealthCheckTest {
   private static final ClusterStatus.SpaceUsage SPACE = new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
-  private static final String POOL = ClusterInventory.POOL;
+  private static final String POOL = ClusterInventoryMapper.POOL;
   private static final Problem DOWN = ClusterProblems.datanodeDown("d1");
   private static final Problem KEPT_OUT = ClusterProblems.datanodeStale("d1");
   private static final Problem OVERDUE = ClusterProblems.maintenanceOverdue("d1", 24);
@@ -72,37 +72,37 @@ class ClusterHealthCheckTest {
 
   private void assertAlert(Problem reported, String alert) {
     assertThat(found(reported)).containsExactly(alert);
-    assertThat(findings(reported).getFirst().detail())
+    assertThat(problemsOf(reported).getFirst().detail())
         .isEqualTo(reported.title())
         .doesNotContain("{");
   }
 
   @Test
-  void aDatanodeThatIsDownIsOneTroubleHoweverOftenItIsMentioned() {
+  void downDatanodeIsReportedOnce() {
     isUp = false;
 
     assertThat(found(DOWN, UNHEARD, OVERDUE)).containsExactly("node-down d1");
   }
 
   @Test
-  void soIsOneWhoseHeartbeatsDoNotArrive() {
+  void missingHeartbeatsAreReportedOnce() {
     silences = Map.of("d1", "check the firewall");
 
     assertThat(found(UNHEARD)).containsExactly("node-down d1");
   }
 
   @Test
-  void nobodyIsToldToStartANodeThatTheMastersRefuse() {
+  void rejectedNodeGetsNoRestartAdvice() {
     isUp = false;
 
     assertThat(found(DOWN, KEPT_OUT)).containsExactly("restore-unfinished d1");
-    assertThat(findings(CONFLICT, DOWN))
+    assertThat(problemsOf(CONFLICT, DOWN))
         .extracting(Problem::detail)
         .containsExactly(CONFLICT.title());
   }
 
   @Test
-  void whatCannotBeRepairedIsToldOnceAndAlsoWhileOtherExtentsAreCopied() {
+  void blockedRepairIsReportedOnce() {
     degraded = 3;
     assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
 
@@ -140,17 +140,17 @@ class ClusterHealthCheckTest {
   }
 
   @Test
-  void withoutAMajorityNothingElseIsBelieved() {
+  void withoutQuorumNothingElseIsReported() {
     isStale = true;
 
     assertThat(found(KEPT_OUT)).containsExactly("no-quorum " + POOL);
   }
 
   @Test
-  void fullDisksAreASymptomOfThePool() {
+  void fullDisksAreAPoolProblem() {
     var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
     var inventory =
-        new ClusterInventory(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
+        new ClusterInventoryMapper(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of());
 
     assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
@@ -164,7 +164,7 @@ class ClusterHealthCheckTest {
     var volumes =
         List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
     var inventory =
-        new ClusterInventory(status).of("c", new VolumePage(volumes, 1, false), Instant.EPOCH);
+        new ClusterInventoryMapper(status).of("c", new VolumePage(volumes, 1, false), Instant.EPOCH);
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
         new RemedyAdvisor(
@@ -190,7 +190,7 @@ class ClusterHealthCheckTest {
     var status =
         status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
     var inventory =
-        new ClusterInventory(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
+        new ClusterInventoryMapper(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
 
     var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
@@ -205,7 +205,7 @@ class ClusterHealthCheckTest {
   }
 
   @Test
-  void severalVersionsAreTold() {
+  void mixedVersionsAreReported() {
     versions.add(new ClusterStatus.NodeVersion("m", SoftwareVersion.CURRENT));
     versions.add(new ClusterStatus.NodeVersion("d1", SoftwareVersion.CURRENT));
     assertThat(found()).isEmpty();
@@ -238,14 +238,14 @@ class ClusterHealthCheckTest {
   }
 
   private List<String> found(Problem... reported) {
-    return findings(reported).stream()
+    return problemsOf(reported).stream()
         .map(it ->
             (it.severity() == Severity.INFO ? "note " : "") + it.code().id() + " " + it.subject())
         .toList();
   }
 
-  private List<Problem> findings(Problem... reported) {
-    return ClusterHealthCheck.of(status(reported)).findings(silences);
+  private List<Problem> problemsOf(Problem... reported) {
+    return ClusterHealthCheck.of(status(reported)).allProblems(silences);
   }
 
   private ClusterStatus status(Problem... reported) {

@@ -37,7 +37,7 @@ class ClusterViewTest {
       assertThat(status.isHealthy()).isFalse();
       assertThat(ClusterView.of(status).health())
           .isNotEqualTo(HealthStatus.State.OK)
-          .isEqualTo(new ClusterInventory(status).usage().health().state());
+          .isEqualTo(new ClusterInventoryMapper(status).usage().health().state());
     }
     var noted = ClusterView.of(status(List.of(ClusterProblems.backupRunning())));
     assertThat(noted.health()).isEqualTo(HealthStatus.State.OK);
@@ -77,14 +77,14 @@ class ClusterViewTest {
   }
 
   @Test
-  void theDoctorTellsOfTooFewZonesButNotOfTheOnlyOne() {
+  void doctorReportsTooFewZonesButNotASingleZone() {
     assertThat(ClusterTopology.of(datanodes(3)).placementWarning(CODE)).isEmpty();
     assertThat(ClusterTopology.of(datanodes(1)).placementWarning(CODE)).isPresent();
     assertThat(ClusterTopology.of(datanodes(1)).problem(CODE)).isEmpty();
 
     var told = status(ClusterTopology.of(datanodes(2)).problem(CODE).stream().toList());
 
-    assertThat(ClusterHealthCheck.of(told).findings(Map.of()))
+    assertThat(ClusterHealthCheck.of(told).allProblems(Map.of()))
         .extracting(Problem::code)
         .containsExactly(ProblemCode.ZONES_TOO_FEW);
   }

@@ -18,7 +18,7 @@ enum LvmError {
   /// The wording of lvcreate.
   NO_SPACE_FOR_NEW("insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required"),
   /// Enough extents are free, but not where the allocation policy or striping requires them.
-  NO_PLACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
+  NO_SUITABLE_SPACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
   NOT_LARGER(
       "New size given \\(\\d+ extents\\) not larger than existing size|"
           + "matches existing size|already (?:has|is) "),
@@ -26,7 +26,7 @@ enum LvmError {
   ORIGIN_ACTIVE("Snapshot origin volumes can be resized only while inact"),
   SNAPSHOT_INVALID("Unable to merge invalidated snapshot"),
   POOL_FULL("free space in thin pool \\S+ reached threshold|is out of data space"),
-  GONE(
+  NOT_FOUND(
       "Volume group \"[^\"]+\" not found|Failed to find logical volume|Cannot process volume group"),
   /// The file system is frozen, which LVM must do itself when it suspends the volume.
   FROZEN("suspend ioctl on .*failed: Device or resource busy"),
@@ -37,27 +37,27 @@ enum LvmError {
   IN_USE("in use|contains a filesystem in use|is used by another|target is busy"),
   OTHER("");
 
-  private final Pattern wording;
+  private final Pattern pattern;
 
-  LvmError(String wording) {
-    this.wording = Pattern.compile(wording);
+  LvmError(String pattern) {
+    this.pattern = Pattern.compile(pattern);
   }
 
   static LvmError of(String stderr) {
     return Stream.of(values())
-        .filter(error -> error.wording.matcher(stderr).find())
+        .filter(error -> error.pattern.matcher(stderr).find())
         .findFirst()
         .orElse(OTHER);
   }
 
   /// Converts a command's stderr to an exception.
   ///
-  /// @param what the title of the failed step
-  /// @param said the command's last error line
+  /// @param stepTitle the title of the failed step
+  /// @param errorLine the command's last error line
   /// @param extentBytes the volume group's extent size
-  static StorageSystemException failure(String stderr, String what, String said, long extentBytes) {
+  static StorageSystemException failure(String stderr, String stepTitle, String errorLine, long extentBytes) {
     var error = of(stderr);
-    var text = "%s failed: %s".formatted(what, HumanFormat.sanitize(said));
+    var text = "%s failed: %s".formatted(stepTitle, HumanFormat.sanitize(errorLine));
     return switch (error) {
       case NO_SPACE, NO_SPACE_FOR_NEW -> {
         long needed = error.extents(stderr, "needed") * extentBytes;
@@ -65,28 +65,28 @@ enum LvmError {
         yield new OutOfSpace(
             ("cannot %s: %s is needed, but the volume group has %s free; add a device to"
                 + " the volume group")
-                .formatted(what, HumanFormat.bytes(needed), HumanFormat.bytes(free)),
+                .formatted(stepTitle, HumanFormat.bytes(needed), HumanFormat.bytes(free)),
             needed - free);
       }
-      case NO_PLACE -> {
+      case NO_SUITABLE_SPACE -> {
         long needed = error.extents(stderr, "needed") * extentBytes;
         yield new OutOfSpace(
             ("cannot %s: its layout and allocation policy need %s more of suitable space;"
                 + " add a device to the volume group")
-                .formatted(what, HumanFormat.bytes(needed)),
+                .formatted(stepTitle, HumanFormat.bytes(needed)),
             needed);
       }
       case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);
-      case GONE -> new NotFound(text + "; rescan the host");
+      case NOT_FOUND -> new NotFound(text + "; rescan the host");
       case IN_USE -> new Busy(text + "; close or unmount it, then plan again");
       case FROZEN ->
           new Busy(
               ("cannot %s: the file system is already frozen, and LVM must freeze it"
                   + " itself; thaw it (fsfreeze --unfreeze) and plan again")
-                  .formatted(what));
+                  .formatted(stepTitle));
       case WRONG_KEY ->
           new CommandFailed(
-              "cannot %s: the key file contains the wrong key".formatted(what),
+              "cannot %s: the key file contains the wrong key".formatted(stepTitle),
               RemedyAction.UNLOCK_VOLUME
                   .of("GROUP/NAME", "FILE")
                   .withInstruction("specify the correct key file with '{command}'"));
@@ -101,6 +101,6 @@ enum LvmError {
   }
 
   private long extents(String stderr, String group) {
-    return Long.parseLong(wording.matcher(stderr).results().findFirst().orElseThrow().group(group));
+    return Long.parseLong(pattern.matcher(stderr).results().findFirst().orElseThrow().group(group));
   }
 }

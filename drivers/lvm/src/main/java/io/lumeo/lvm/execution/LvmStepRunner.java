@@ -7,14 +7,14 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.HostCommands;
-import io.lumeo.lvm.inventory.HostState;
-import io.lumeo.lvm.inventory.LvmReader;
-import io.lumeo.lvm.plan.Condition;
-import io.lumeo.lvm.plan.RollBackPlans;
-import io.lumeo.lvm.plan.Step;
-import io.lumeo.lvm.report.GroupRow;
-import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.inventory.LvmStateReader;
+import io.lumeo.lvm.plan.StepCondition;
+import io.lumeo.lvm.plan.RollbackPlanner;
+import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.report.VolumeGroupRow;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -39,7 +39,7 @@ import java.util.TreeMap;
 /// Runs the steps of one plan as commands on a host. Each step is verified against the host's
 /// state, which takes precedence over the exit status. After a timeout the result is unknown. Not
 /// thread-safe.
-public final class LvmStepRunner implements PlanStepRunner<Step> {
+public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
   /// briefly.
   public static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
@@ -47,11 +47,11 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   public static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   private final CommandRunner commands;
-  private final LvmReader reader;
-  private final ExecutablePlan<Step> draft;
-  private final HostState before;
+  private final LvmStateReader reader;
+  private final ExecutablePlan<LvmStep> draft;
+  private final LvmHostState before;
   private final List<String> output = new ArrayList<>();
-  private HostState now;
+  private LvmHostState now;
 
   /// Whether LVM's report is unchanged by this plan since the last read.
   private boolean fresh = true;
@@ -63,7 +63,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   private boolean sawError;
 
   /// @param before the initial host state, read while holding the volume group's lock
-  public LvmStepRunner(CommandRunner commands, LvmReader reader, ExecutablePlan<Step> draft, HostState before) {
+  public LvmStepRunner(CommandRunner commands, LvmStateReader reader, ExecutablePlan<LvmStep> draft, LvmHostState before) {
     this.commands = commands;
     this.reader = reader;
     this.draft = draft;
@@ -74,15 +74,15 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   /// Rereads only the state that this plan's conditions need.
   @Override
   public void refresh() throws StorageSystemException {
-    look(draft.steps().stream().map(Step::done).toList());
+    look(draft.steps().stream().map(LvmStep::postcondition).toList());
   }
 
   /// Reads what these conditions need: LVM's report and the contents of some volumes.
-  private void look(List<Condition> conditions) throws StorageSystemException {
-    var volumes = toProbe(conditions);
-    boolean isOfContents = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
-    now = isOfContents ? reader.withContents(now, volumes) : reader.again(before, volumes);
-    var since = toProbe(conditions);
+  private void look(List<StepCondition> conditions) throws StorageSystemException {
+    var volumes = volumesToProbe(conditions);
+    boolean contentsOnly = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
+    now = contentsOnly ? reader.withContents(now, volumes) : reader.refresh(before, volumes);
+    var since = volumesToProbe(conditions);
     if (!volumes.containsAll(since)) {
       now = reader.withContents(now, since); // just created by this plan
     }
@@ -90,51 +90,51 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     newest = true;
   }
 
-  private Set<String> toProbe(List<Condition> conditions) {
+  private Set<String> volumesToProbe(List<StepCondition> conditions) {
     var volumes = new HashSet<String>();
     conditions.forEach(condition -> condition.volumeToProbe(now.report()).ifPresent(volumes::add));
     return volumes;
   }
 
   /// The state after the plan; empty if a step has run since the last read.
-  public Optional<HostState> seen() {
+  public Optional<LvmHostState> finalState() {
     return fresh ? Optional.of(now) : Optional.empty();
   }
 
   @Override
-  public boolean isRerunOnResume(Step step) {
-    return step.isRepeated();
+  public boolean isRerunOnResume(LvmStep step) {
+    return step.isAlwaysRerun();
   }
 
   @Override
-  public boolean isReversible(Step step) {
+  public boolean isReversible(LvmStep step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean needsNoUndo(Step step) {
+  public boolean needsNoUndo(LvmStep step) {
     return step.harmless();
   }
 
   /// A started file system growth must be finished, even as the plan's only step.
   @Override
-  public boolean mustComplete(Step step) {
-    return step.fills();
+  public boolean mustComplete(LvmStep step) {
+    return step.growsContent();
   }
 
   @Override
-  public Optional<String> backup(Step step) {
+  public Optional<String> backup(LvmStep step) {
     return step.backup();
   }
 
   @Override
-  public boolean isDone(Step step) {
-    return !step.isRepeated() && step.done().holds(now);
+  public boolean isDone(LvmStep step) {
+    return !step.isAlwaysRerun() && step.postcondition().holds(now);
   }
 
   @Override
-  public boolean hasVisibleEffect(Step step) {
-    return step.done() instanceof Condition.Made made ? made.find(now).isPresent() : isDone(step);
+  public boolean hasVisibleEffect(LvmStep step) {
+    return step.postcondition() instanceof StepCondition.Created made ? made.find(now).isPresent() : isDone(step);
   }
 
   @Override
@@ -147,28 +147,28 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   /// A destructive step is checked against fresh state, even if only a backup has run since the
   /// last read.
   @Override
-  public Optional<String> blockingReason(Step step) throws StorageSystemException {
-    boolean isSeen =
+  public Optional<String> blockingReason(LvmStep step) throws StorageSystemException {
+    boolean upToDate =
         (step.isDestructive() ? newest : fresh)
-            && now.contents().keySet().containsAll(toProbe(step.requires()));
-    if (!step.requires().isEmpty() && !isSeen) {
-      look(step.requires());
+            && now.contents().keySet().containsAll(volumesToProbe(step.preconditions()));
+    if (!step.preconditions().isEmpty() && !upToDate) {
+      look(step.preconditions());
     }
-    var failing = failing(step);
+    var failing = firstUnmetPrecondition(step);
     var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
-    while (failing.orElse(null) instanceof Condition.NotInUse && waiting.awaitNextAttempt()) {
-      look(step.requires());
-      failing = failing(step);
+    while (failing.orElse(null) instanceof StepCondition.NotInUse && waiting.awaitNextAttempt()) {
+      look(step.preconditions());
+      failing = firstUnmetPrecondition(step);
     }
-    return failing.map(condition -> "precondition no longer holds: " + condition.words());
+    return failing.map(condition -> "precondition no longer holds: " + condition.description());
   }
 
-  private Optional<Condition> failing(Step step) {
-    return step.requires().stream().filter(condition -> !condition.holds(now)).findFirst();
+  private Optional<StepCondition> firstUnmetPrecondition(LvmStep step) {
+    return step.preconditions().stream().filter(condition -> !condition.holds(now)).findFirst();
   }
 
   @Override
-  public void run(Step step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+  public void run(LvmStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
     if (step.isPreparation()) {
       return;
     }
@@ -177,48 +177,48 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     Optional<CommandResult> result;
     try {
       var first = commands.run(command(step, progress));
-      boolean again = step.harmless() && !isGood(step, first) && prepare(step);
+      boolean again = step.harmless() && !isSuccess(step, first) && prepare(step);
       result = Optional.of(again ? commands.run(command(step, progress)) : first);
     } catch (HostCommandException.NotStarted e) {
       throw new StepFailedException(
           new CommandFailed("cannot %s: %s".formatted(step.title(), e.getMessage()), e));
     } catch (HostCommandException e) {
-      result = resultUnseen(step, e);
+      result = resolveUnknownResult(step, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Cancelled(
           "%s was interrupted while trying to %s; the plan is unfinished"
-              .formatted(what(), step.title()));
+              .formatted(planLabel(), step.title()));
     }
     if (result.isPresent()) {
       check(step, result.get());
     }
   }
 
-  private static boolean isGood(Step step, CommandResult result) {
-    return step.goodExits().contains(result.exitCode());
+  private static boolean isSuccess(LvmStep step, CommandResult result) {
+    return step.successCodes().contains(result.exitCode());
   }
 
   /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
-  private boolean prepare(Step failed) throws HostCommandException, InterruptedException, StepFailedException {
+  private boolean prepare(LvmStep failed) throws HostCommandException, InterruptedException, StepFailedException {
     int index = draft.steps().indexOf(failed);
     if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
       return false;
     }
     var step = draft.steps().get(index - 1);
     var result = commands.run(HostCommand.of(step.arguments()).withTimeout(step.deadline()));
-    if (!isGood(step, result)) {
+    if (!isSuccess(step, result)) {
       throw new StepFailedException(failure(step, result));
     }
     return true;
   }
 
   /// Repeatable steps may be cut short.
-  private static HostCommand command(Step step, ProgressMonitor progress) {
+  private static HostCommand command(LvmStep step, ProgressMonitor progress) {
     var deadline =
-        step.done() instanceof Condition.Repeated
+        step.postcondition() instanceof StepCondition.CommandSucceeded
             ? progress.timeLimit(step.deadline())
             : step.deadline();
     var command = HostCommand.of(step.arguments()).withTimeout(deadline);
@@ -226,12 +226,12 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   }
 
   /// A command that timed out or was cut off may have succeeded.
-  private Optional<CommandResult> resultUnseen(Step step, HostCommandException failure)
+  private Optional<CommandResult> resolveUnknownResult(LvmStep step, HostCommandException failure)
       throws StorageSystemException {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
-            .formatted(what(), step.title(), failure.getMessage());
-    if (failure instanceof HostCommandException.TimedOut && !step.isRepeated()) {
+            .formatted(planLabel(), step.title(), failure.getMessage());
+    if (failure instanceof HostCommandException.TimedOut && !step.isAlwaysRerun()) {
       refresh();
       if (isDone(step)) {
         return Optional.empty();
@@ -242,10 +242,10 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
         : new TimedOut(text);
   }
 
-  private void check(Step step, CommandResult result) throws StepFailedException, StorageSystemException {
-    boolean saysYes = isGood(step, result);
-    if (step.done() instanceof Condition.Repeated) {
-      if (!saysYes) {
+  private void check(LvmStep step, CommandResult result) throws StepFailedException, StorageSystemException {
+    boolean succeeded = isSuccess(step, result);
+    if (step.postcondition() instanceof StepCondition.CommandSucceeded) {
+      if (!succeeded) {
         throw new StepFailedException(failure(step, result));
       }
       // Skips echoed input, and backups, whose file is reported.
@@ -259,13 +259,13 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
       }
       return;
     }
-    look(List.of(step.done()));
-    boolean isSo = step.done().holds(now);
-    if (!saysYes && (!isSo || step.done() instanceof Condition.Made)) {
+    look(List.of(step.postcondition()));
+    boolean satisfied = step.postcondition().holds(now);
+    if (!succeeded && (!satisfied || step.postcondition() instanceof StepCondition.Created)) {
       throw new StepFailedException(failure(step, result));
     }
-    sawError |= !saysYes;
-    if (!isSo) {
+    sawError |= !succeeded;
+    if (!satisfied) {
       throw new StepFailedException(
           new CommandFailed(
               "%s reported success, but the postcondition (%s) does not hold; %s"
@@ -273,14 +273,14 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
                       step.arguments().getFirst().equals("lvm")
                           ? step.arguments().get(1)
                           : step.arguments().getFirst(),
-                      step.done().words(),
+                      step.postcondition().description(),
                       result.errorLine().isEmpty()
                           ? "check the host"
                           : "output: " + HumanFormat.sanitize(result.errorLine()))));
     }
   }
 
-  private StorageSystemException failure(Step step, CommandResult result) {
+  private StorageSystemException failure(LvmStep step, CommandResult result) {
     long extentBytes =
         now.report()
             .group(draft.plan().pool())
@@ -290,12 +290,12 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   }
 
   @Override
-  public void rollBack(Step step) throws StorageSystemException {
+  public void rollBack(LvmStep step) throws StorageSystemException {
     fresh = false;
     var undo = HostCommand.of(step.undo()).withTimeout(step.deadline());
-    var result = new HostCommands(commands).run(undo);
-    if (step.done() instanceof Condition.Made made
-        && made.kind() == Condition.Kind.CLASSIC_SNAPSHOT) {
+    var result = new HostCommandRunner(commands).run(undo);
+    if (step.postcondition() instanceof StepCondition.Created made
+        && made.kind() == StepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT) {
       removeLeftoverRealDevice();
     }
     refresh();
@@ -303,8 +303,8 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
       throw new PartiallyApplied(
           ("%s is partially applied, and rolling back a step (%s) failed: %s; the plan can"
               + " still be finished")
-              .formatted(what(), step.done().words(), HumanFormat.sanitize(result.errorLine())),
-          new HostCommands(commands).failed(undo, result));
+              .formatted(planLabel(), step.postcondition().description(), HumanFormat.sanitize(result.errorLine())),
+          new HostCommandRunner(commands).toFailure(undo, result));
     }
   }
 
@@ -314,7 +314,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     var origin = now.report().volume(draft.plan().change().subject());
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
-      new HostCommands(commands).run(HostCommand.of("dmsetup", "remove", device));
+      new HostCommandRunner(commands).run(HostCommand.of("dmsetup", "remove", device));
     }
   }
 
@@ -328,7 +328,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
 
   private Optional<String> failedMerge() {
     for (var step : draft.steps()) {
-      if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
+      if (step.postcondition() instanceof StepCondition.Merging merge && hasFailed(merge)) {
         return Optional.of(
             ("the merge of %s failed, and its origin may be unreadable; keep all its"
                 + " snapshots, check the kernel log and run: %s")
@@ -339,10 +339,10 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   }
 
   /// LVM hides the snapshot whether its merge waits or has failed.
-  private boolean hasFailed(Condition.Merging merge) {
+  private boolean hasFailed(StepCondition.Merging merge) {
     var uuid = draft.plan().change().subject();
     var origin = now.report().volume(uuid).orElse(null);
-    boolean wasActive = before.report().volume(uuid).filter(VolumeRow::active).isPresent();
+    boolean wasActive = before.report().volume(uuid).filter(LogicalVolumeRow::active).isPresent();
     if (origin == null || origin.mergeFailed() || (wasActive && !origin.active())) {
       return true;
     }
@@ -360,7 +360,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     var pools =
         draft.volumes().stream()
             .flatMap(uuid -> before.report().volume(uuid).stream())
-            .map(VolumeRow::poolUuid)
+            .map(LogicalVolumeRow::poolUuid)
             .distinct()
             .toList();
     for (var pool : pools) {
@@ -383,7 +383,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   public Collection<String> createdVolumes() {
     var made = new ArrayList<String>();
     for (var step : draft.steps()) {
-      if (step.done() instanceof Condition.Made condition) {
+      if (step.postcondition() instanceof StepCondition.Created condition) {
         condition.find(now).ifPresent(volume -> made.add(volume.uuid()));
       }
     }
@@ -408,9 +408,9 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     return SizeDiff.between(sizes(before), sizes(now));
   }
 
-  private SortedMap<String, Long> sizes(HostState look) {
+  private SortedMap<String, Long> sizes(LvmHostState state) {
     var sizes = new TreeMap<String, Long>();
-    look.report()
+    state.report()
         .group(draft.plan().pool())
         .ifPresent(group -> {
           sizes.put(SizeDiff.SEQUENCE, group.group().sequence());
@@ -426,7 +426,7 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
     return sizes;
   }
 
-  private static Optional<String> difference(GroupRow then, GroupRow since) {
+  private static Optional<String> difference(VolumeGroupRow then, VolumeGroupRow since) {
     long free = since.freeExtents() - then.freeExtents();
     return free == 0
         ? Optional.empty()
@@ -443,19 +443,19 @@ public final class LvmStepRunner implements PlanStepRunner<Step> {
   public List<String> pending() {
     var waiting = new ArrayList<String>();
     for (var step : draft.steps()) {
-      if (step.done() instanceof Condition.Merging(var group, var name)) {
+      if (step.postcondition() instanceof StepCondition.Merging(var group, var name)) {
         // LVM hides a snapshot whose merge waits for the origin.
         now.report()
             .volume(group, name)
-            .filter(VolumeRow::hidden)
-            .map(snapshot -> RollBackPlans.completion(snapshot.group() + "/" + snapshot.origin()))
+            .filter(LogicalVolumeRow::hidden)
+            .map(snapshot -> RollbackPlanner.pendingMergeMessage(snapshot.group() + "/" + snapshot.origin()))
             .ifPresent(waiting::add);
       }
     }
     return waiting;
   }
 
-  private String what() {
+  private String planLabel() {
     return "plan " + draft.plan().id();
   }
 }

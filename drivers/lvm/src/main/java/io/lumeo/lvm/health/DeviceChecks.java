@@ -4,7 +4,7 @@ import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.lvm.report.DeviceRow;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -17,27 +17,27 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Health checks of physical volumes, their underlying devices and LVM's warnings.
-record DeviceChecks(CheckedHost host, ProblemCollector problems) {
+record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
   /// Limits unrecognized messages, which the tools often repeat.
-  private static final int MOST_MESSAGES = 10;
+  private static final int MAX_MESSAGES = 10;
 
   /// How much larger than its physical volume a device may be, for the label and alignment.
   private static final long DEVICE_SLACK_BYTES = 64 << 20;
 
   private static final String LIST_DEVICES = "pvs -o+pv_uuid,dev_size";
 
-  void run(List<DeviceStack.Fault> faults, List<LvmWarning> warnings) {
-    host.state().report().devices().filter(device -> !device.missing()).forEach(this::device);
-    faults.forEach(this::fault);
+  void run(List<DeviceFaultDetector.DeviceFault> faults, List<LvmWarning> warnings) {
+    host.state().report().devices().filter(device -> !device.missing()).forEach(this::checkDevice);
+    faults.forEach(this::reportFault);
     int messages = 0;
     for (var warning : warnings) {
-      if (warning.kind() != LvmWarning.Kind.OTHER || ++messages <= MOST_MESSAGES) {
-        warning(warning.kind(), printable(warning.subject()), printable(warning.detail()));
+      if (warning.kind() != LvmWarning.Kind.OTHER || ++messages <= MAX_MESSAGES) {
+        reportWarning(warning.kind(), printable(warning.subject()), printable(warning.detail()));
       }
     }
   }
 
-  private void device(DeviceRow device) {
+  private void checkDevice(PhysicalVolumeRow device) {
     var path = device.path();
     var group = groupOf(path);
     if (group.isEmpty()) {
@@ -48,7 +48,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.DEVICE_GROWN,
           path,
-          sizes(device),
+          describeSizes(device),
           host.maintain(group.get().uuid(), MaintenanceTask.RESIZE));
     }
     if (!device.allocatable() && device.freeBytes() > 0) {
@@ -64,15 +64,15 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  private static String sizes(DeviceRow device) {
+  private static String describeSizes(PhysicalVolumeRow device) {
     return "%s has %s, but LVM uses only %s"
         .formatted(device.path(), approximateBytes(device.deviceBytes()), approximateBytes(device.sizeBytes()));
   }
 
   /// Long because it has one case per fault.
-  private void fault(DeviceStack.Fault fault) {
+  private void reportFault(DeviceFaultDetector.DeviceFault fault) {
     var path = fault.device();
-    var what =
+    var description =
         path.equals(fault.physicalVolume())
             ? "physical volume " + path
             : "%s below physical volume %s".formatted(path, fault.physicalVolume());
@@ -81,7 +81,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           add(
               ProblemCode.DEVICE_READ_ONLY,
               path,
-              what + " is read-only",
+              description + " is read-only",
               "dmesg",
               "Find the source of the write protection: the disk, a storage array or a"
                   + " hypervisor.");
@@ -89,36 +89,36 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           problems.add(
               ProblemCode.DEVICE_OFFLINE,
               path,
-              what + " is not accepting I/O",
+              description + " is not accepting I/O",
               List.of(
-                  host.look("lsblk -s -o+STATE " + shellQuote(fault.physicalVolume())),
-                  host.look("dmesg")));
+                  host.diagnosticCommand("lsblk -s -o+STATE " + shellQuote(fault.physicalVolume())),
+                  host.diagnosticCommand("dmesg")));
       case FILE_DELETED ->
           add(
               ProblemCode.DEVICE_FILE_DELETED,
               path,
-              "the backing file of %s was deleted".formatted(what),
+              "the backing file of %s was deleted".formatted(description),
               "losetup --list " + shellQuote(path),
               "Move its data to another device now; see pvmove(8).");
       case ARRAY_DEGRADED ->
           add(
               ProblemCode.ARRAY_DEGRADED,
               path,
-              what + " is a degraded RAID array",
+              description + " is a degraded RAID array",
               "cat /proc/mdstat",
               "Replace the failed disk, unless the array is already rebuilding.");
       case PATH_FAILED ->
           add(
               ProblemCode.PATH_FAILED,
               path,
-              what + " has lost a path",
+              description + " has lost a path",
               "dmsetup status --target multipath",
               "Check the cable, the switch and the target of that path.");
     }
   }
 
   /// Long because it has one case per warning.
-  private void warning(LvmWarning.Kind kind, String subject, String detail) {
+  private void reportWarning(LvmWarning.Kind kind, String subject, String detail) {
     switch (kind) {
       case DUPLICATE ->
           add(
@@ -133,7 +133,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           add(
               ProblemCode.DEVICE_SHRUNK,
               subject,
-              shrunk(subject),
+              describeShrunk(subject),
               "pvs --segments -o+lv_name,dev_size " + shellQuote(subject),
               "Restore the device's original size. Accept the new size only if no volume"
                   + " extends beyond it; see pvresize(8).");
@@ -158,13 +158,13 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               ProblemCode.GROUP_METADATA_DAMAGED,
               subject,
               "the LVM metadata on %s is damaged".formatted(subject),
-              rewrite(subject));
+              rewriteRemedies(subject));
       case STALE ->
           problems.add(
               ProblemCode.GROUP_METADATA_STALE,
               subject,
               "the LVM metadata on %s is out of date".formatted(subject),
-              rewrite(subject));
+              rewriteRemedies(subject));
       case RETURNED ->
           add(
               ProblemCode.DEVICE_RETURNED,
@@ -179,7 +179,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               subject + " has reappeared, but was removed from its volume group while it was missing",
               LIST_DEVICES,
               "Copy any needed data from the device, then detach it.");
-      case NAME_TWICE ->
+      case DUPLICATE_GROUP_NAME ->
           add(
               ProblemCode.GROUP_NAME_DUPLICATE,
               subject,
@@ -207,10 +207,10 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
   ///
   /// @param command a command that shows details
   private void add(ProblemCode code, String object, String detail, String command, String remedy) {
-    problems.add(code, object, detail, List.of(host.look(command), manual(remedy)));
+    problems.add(code, object, detail, List.of(host.diagnosticCommand(command), manual(remedy)));
   }
 
-  private String shrunk(String path) {
+  private String describeShrunk(String path) {
     var report = host.state().report();
     return path
         + " has shrunk"
@@ -224,12 +224,12 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   /// Proposes rewriting the metadata from another copy, if LVM has found one.
-  private List<Remedy> rewrite(String path) {
+  private List<Remedy> rewriteRemedies(String path) {
     return groupOf(path)
         .map(group -> host.maintain(group.uuid(), MaintenanceTask.METADATA))
         .orElseGet(() ->
             List.of(
-                host.look(LIST_DEVICES),
+                host.diagnosticCommand(LIST_DEVICES),
                 manual(
                     "The device is not in any readable volume group; see \"A group's"
                         + " metadata is lost\" in the handbook.")));

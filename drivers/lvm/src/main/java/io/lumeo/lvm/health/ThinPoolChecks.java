@@ -5,7 +5,7 @@ import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// LVM-specific health checks of thin pools.
-record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
+record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
   void run() {
     for (var pool : host.inventory().pools()) {
-      if (pool.isThin() && isOurs(pool)) {
-        health(pool);
-        growth(pool);
-        transactionId(pool);
-        spare(pool);
-        settings(pool);
+      if (pool.isThin() && isLocal(pool)) {
+        checkHealth(pool);
+        checkAutoExtend(pool);
+        checkTransactionId(pool);
+        checkSpare(pool);
+        checkSettings(pool);
       } else if (pool.isThin()) {
         problems.exempt(ProblemCode.POOL_NOT_MONITORED, pool.uuid());
         problems.exempt(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
@@ -33,13 +33,13 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   /// Exported and foreign pools are expected to be inactive here.
-  private boolean isOurs(Pool pool) {
+  private boolean isLocal(Pool pool) {
     return group(pool).health().state() != HealthStatus.State.UNKNOWN;
   }
 
   /// A pool's health state does not distinguish the needs-check flag from a lost mirror or full
   /// metadata.
-  private void health(Pool pool) {
+  private void checkHealth(Pool pool) {
     var reason = pool.health().reason();
     var state = pool.health().state();
     boolean isMarked = host.state().needsCheck(host.row(pool.uuid()));
@@ -57,80 +57,80 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
       problems.exempt(ProblemCode.POOL_READ_ONLY, pool.uuid());
     } else if (state == HealthStatus.State.DEGRADED) {
       problems.add(
-          ProblemCode.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
+          ProblemCode.VOLUME_DEGRADED, pool, reason, LvmVolumeChecks.redundancyRemedies(host, name(pool)));
       problems.exempt(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
 
   // --- auto-extension
 
-  private void growth(Pool pool) {
-    long promised = promisedBytes(pool);
-    var self = pool.autoExtend();
-    if (self == null) {
-      nobodyExtends(pool, promised);
+  private void checkAutoExtend(Pool pool) {
+    long provisioned = provisionedBytes(pool);
+    var autoExtend = pool.autoExtend();
+    if (autoExtend == null) {
+      checkFixedSizePool(pool, provisioned);
       return;
     }
     if (!host.state().settings().monitorAlive()) {
       problems.exempt(ProblemCode.POOL_NOT_MONITORED, pool.uuid()); // reported once per host
     }
-    if (self.monitored() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
-      overdue(pool, self);
+    if (autoExtend.monitored() && pool.data().ratio() * 100 > autoExtend.thresholdPercent() + 2) {
+      reportOverdue(pool, autoExtend);
     }
 
-    overPromised(pool, promised);
+    checkOverProvisioning(pool, provisioned);
   }
 
-  private long promisedBytes(Pool pool) {
+  private long provisionedBytes(Pool pool) {
     return host.volumesIn(pool).stream()
         .filter(volume -> volume.kind() == Volume.Kind.THIN)
         .mapToLong(Volume::sizeBytes)
         .sum();
   }
 
-  private void nobodyExtends(Pool pool, long promised) {
-    if (promised <= pool.data().sizeBytes()) {
+  private void checkFixedSizePool(Pool pool, long provisioned) {
+    if (provisioned <= pool.data().sizeBytes()) {
       return;
     }
     problems.add(
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has %s, but its volumes total %s and LVM does not auto-extend it"
-            .formatted(name(pool), approximateBytes(pool.data().sizeBytes()), approximateBytes(promised)),
+            .formatted(name(pool), approximateBytes(pool.data().sizeBytes()), approximateBytes(provisioned)),
         host.advisor()
             .propose(
                 new Change.SetAutoExtend(
                     pool.uuid(), new Pool.AutoExtendRule(70, 20, true, null))));
   }
 
-  private void overdue(Pool pool, Pool.AutoExtendRule self) {
+  private void reportOverdue(Pool pool, Pool.AutoExtendRule autoExtend) {
     problems.add(
         ProblemCode.POOL_NOT_EXTENDED,
         pool,
         "pool %s is %s full and LVM should have extended it at %d %%"
-            .formatted(name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
+            .formatted(name(pool), percent(pool.data().ratio()), autoExtend.thresholdPercent()),
         Stream.concat(
                 host.advisor().extendData(pool).stream(),
-                Stream.of(host.look("journalctl -u dm-event")))
+                Stream.of(host.diagnosticCommand("journalctl -u dm-event")))
             .toList());
   }
 
-  private void overPromised(Pool pool, long promised) {
+  private void checkOverProvisioning(Pool pool, long provisioned) {
     long reachable = pool.data().sizeBytes() + group(pool).data().freeBytes();
-    if (promised > reachable) {
+    if (provisioned > reachable) {
       problems.add(
           ProblemCode.POOL_OVER_PROVISIONED,
           pool,
           true,
           "the volumes of pool %s total %s, but its volume group lets it grow to only %s"
-              .formatted(name(pool), approximateBytes(promised), approximateBytes(reachable)),
+              .formatted(name(pool), approximateBytes(provisioned), approximateBytes(reachable)),
           host.advisor().addDevice(group(pool)));
     }
   }
 
   // --- settings and metadata
 
-  private void settings(Pool pool) {
+  private void checkSettings(Pool pool) {
     var name = name(pool);
     if (host.row(pool.uuid()).discards().equals("ignore")) {
       problems.add(
@@ -139,14 +139,14 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
           "pool %s ignores discards".formatted(name),
           host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
     }
-    if (host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running
+    if (host.state().status().get(pool.uuid()) instanceof DmTargetStatus.ThinPool running
         && running.metadataSnapshotHeld()) {
       problems.add(
           ProblemCode.METADATA_SNAPSHOT_HELD,
           pool,
           "a metadata snapshot of pool %s is reserved".formatted(name),
           List.of(
-              host.look("pgrep -a thin_"),
+              host.diagnosticCommand("pgrep -a thin_"),
               manual(
                   "If no process is reading it, send release_metadata_snap to the pool;"
                       + " see dmsetup(8).")));
@@ -154,9 +154,9 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
   }
 
   /// LVM keeps no transaction id for a pool whose thin devices are created by another program.
-  private void transactionId(Pool pool) {
+  private void checkTransactionId(Pool pool) {
     var row = host.row(pool.uuid());
-    if (!(host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running)
+    if (!(host.state().status().get(pool.uuid()) instanceof DmTargetStatus.ThinPool running)
         || row.hasTransaction(running.transactionId())
         || host.state().isUsedExternally(row)) {
       return;
@@ -169,11 +169,11 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         "pool %s is at transaction %d, but LVM's metadata is at %d"
             .formatted(name, running.transactionId(), reported.orElse(0)),
         List.of(
-            host.look("dmsetup status --target thin-pool"),
-            host.look("lvs -o+transaction_id " + shellQuote(name))));
+            host.diagnosticCommand("dmsetup status --target thin-pool"),
+            host.diagnosticCommand("lvs -o+transaction_id " + shellQuote(name))));
   }
 
-  private void spare(Pool pool) {
+  private void checkSpare(Pool pool) {
     var metadata = pool.metadata();
     long spare = host.group(pool).spareBytes();
     if (metadata == null || spare >= metadata.sizeBytes()) {

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inspection;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlockProbe;
-import io.lumeo.lvm.plan.Step;
+import io.lumeo.lvm.plan.LvmStep;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,10 +12,10 @@ import java.util.Optional;
 
 /// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
 /// superblocks and partition tables.
-record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progress) {
+record DamageProbe(HostCommandRunner host, DiskContent content, ProgressMonitor progress) {
   /// `xfs_repair` tries the usual locations first and then scans the entire device, which is wasted
   /// on raw data.
-  private static final Duration XFS_SEARCH = Duration.ofSeconds(30);
+  private static final Duration XFS_SEARCH_TIMEOUT = Duration.ofSeconds(30);
 
   /// Where partitioning tools put the first partition.
   private static final long FIRST_PARTITION_BYTES = 1 << 20;
@@ -31,7 +31,7 @@ record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progr
       }
     }
     // `e2fsck` starts its passes only if it finds a backup superblock.
-    if (output(Step.LONG, "e2fsck", "-fn").contains("Pass 1")) {
+    if (output(LvmStep.LONG_TIMEOUT, "e2fsck", "-fn").contains("Pass 1")) {
       return Optional.of("it holds an ext file system whose superblock is destroyed");
     }
     return hasBackupXfsSuperblock()
@@ -41,30 +41,30 @@ record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progr
 
   /// Unlike `blkid`, `wipefs` looks for a GPT without its protective MBR.
   private boolean hasBackupGpt() throws StorageSystemException {
-    return output(Step.SHORT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
+    return output(LvmStep.SHORT_TIMEOUT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
         .lines()
         .anyMatch(type -> type.strip().equals("gpt"));
   }
 
   private boolean hasFirstPartition() throws StorageSystemException {
-    return BlockProbe.ofRange(host, content.device(), FIRST_PARTITION_BYTES, 0)
+    return BlockProbe.probeRange(host, content.device(), FIRST_PARTITION_BYTES, 0)
         .usage()
         .equals("filesystem");
   }
 
   private boolean hasBackupXfsSuperblock() throws StorageSystemException {
     try {
-      return output(XFS_SEARCH, "xfs_repair", "-n").contains("verified secondary superblock");
-    } catch (StorageSystemException.TimedOut searchedLongEnough) {
+      return output(XFS_SEARCH_TIMEOUT, "xfs_repair", "-n").contains("verified secondary superblock");
+    } catch (StorageSystemException.TimedOut timedOut) {
       return false;
     }
   }
 
   private String output(Duration deadline, String... program) throws StorageSystemException {
-    var words = new ArrayList<>(List.of(program));
-    words.add(content.path());
+    var arguments = new ArrayList<>(List.of(program));
+    arguments.add(content.path());
     try {
-      var result = host.run(content.command(words).withTimeout(progress.timeLimit(deadline)));
+      var result = host.run(content.command(arguments).withTimeout(progress.timeLimit(deadline)));
       return result.stdout() + result.stderr();
     } catch (StorageSystemException.CommandFailed notInstalled) {
       // A host without that program has no such evidence.

@@ -3,7 +3,7 @@ package io.lumeo.lvm.inspection;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param partition null for the whole device
 /// @param type as `blkid` calls it; empty if it recognizes nothing
-/// @param writeable whether the device may be written to
+/// @param writable whether the device may be written to
 public record DiskContent(
-    String device, @Nullable Partition partition, String type, boolean writeable) {
+    String device, @Nullable DiskPartition partition, String type, boolean writable) {
   /// The `blkid` type of a GPT whose two copies are both unreadable.
   private static final String PROTECTIVE_MBR = "PMBR";
 
@@ -24,18 +24,18 @@ public record DiskContent(
   ///
   /// @throws StorageSystemException if the device cannot be probed
   public static List<DiskContent> of(
-      HostCommands host, String device, BlockProbe whole, boolean writeable) throws StorageSystemException {
+      HostCommandRunner host, String device, BlockProbe whole, boolean writable) throws StorageSystemException {
     if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
-      return List.of(new DiskContent(device, null, whole.type(), writeable));
+      return List.of(new DiskContent(device, null, whole.type(), writable));
     }
     var all = new ArrayList<DiskContent>();
-    for (var partition : Partition.allOf(host, device)) {
-      var probe = BlockProbe.ofRange(host, device, partition.offsetBytes(), partition.sizeBytes());
-      all.add(new DiskContent(device, partition, probe.type(), writeable));
+    for (var partition : DiskPartition.readAll(host, device)) {
+      var probe = BlockProbe.probeRange(host, device, partition.offsetBytes(), partition.sizeBytes());
+      all.add(new DiskContent(device, partition, probe.type(), writable));
     }
     return all.isEmpty()
         ? List.of(
-            new DiskContent(device, null, "an empty or unreadable partition table", writeable))
+            new DiskContent(device, null, "an empty or unreadable partition table", writable))
         : all;
   }
 
@@ -64,7 +64,7 @@ public record DiskContent(
         && (partition == null || !partition.isEfiSystem());
   }
 
-  String whyUnsupported() {
+  String unsupportedReason() {
     return "it contains %s, which Lumeo cannot inspect".formatted(HumanFormat.sanitize(type));
   }
 
@@ -78,7 +78,7 @@ public record DiskContent(
         partition == null
             ? program
             : MountSandbox.onRange(
-                device, partition.offsetBytes(), partition.sizeBytes(), writeable, program));
+                device, partition.offsetBytes(), partition.sizeBytes(), writable, program));
   }
 
   /// Prefixes a message with the partition number, if any.

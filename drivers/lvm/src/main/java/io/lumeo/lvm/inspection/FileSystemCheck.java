@@ -4,9 +4,9 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.HostCommands;
-import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
-import io.lumeo.lvm.plan.Step;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
+import io.lumeo.lvm.plan.LvmStep;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionReport.Verdict;
@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 ///
 /// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
 record FileSystemCheck(
-    HostCommands host, PrivateMount mount, DiskContent content, ProgressMonitor progress) {
+    HostCommandRunner host, PrivateMount mount, DiskContent content, ProgressMonitor progress) {
   private static final int NOT_INSTALLED = 127;
 
   /// The exit statuses after SIGHUP, SIGINT, SIGKILL and SIGTERM.
@@ -37,41 +37,41 @@ record FileSystemCheck(
 
   CheckOutcome run() throws StorageSystemException {
     if (!content.isSupported()) {
-      return judgeUnsupported();
+      return evaluateUnsupported();
     }
     try {
-      mount.mountOnce(content, progress.timeLimit(Step.LONG));
-    } catch (NotMounted e) {
-      return judgeUnmounted(e, runChecker());
+      mount.mountOnce(content, progress.timeLimit(LvmStep.LONG_TIMEOUT));
+    } catch (MountFailedException e) {
+      return evaluateMountFailure(e, runChecker());
     }
-    return judge(runChecker());
+    return evaluate(runChecker());
   }
 
-  private CheckOutcome judgeUnsupported() throws StorageSystemException {
+  private CheckOutcome evaluateUnsupported() throws StorageSystemException {
     if (content.isProtectiveMbrOnly()) {
-      return found(
+      return resultOf(
           Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
     }
 
     return content.type().isEmpty()
         ? new DamageProbe(host, content, progress)
             .find()
-            .map(damage -> found(Verdict.FAILED, damage))
+            .map(damage -> resultOf(Verdict.FAILED, damage))
             .orElseGet(() -> CheckOutcome.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
-        : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+        : resultOf(Verdict.NOT_VERIFIABLE, content.unsupportedReason());
   }
 
   /// `mount` reports "wrong fs type" both for damage and for a feature that the kernel lacks. The
   /// checker distinguishes them, unless the log has not been replayed.
-  private CheckOutcome judgeUnmounted(NotMounted refusal, CommandResult checked) {
+  private CheckOutcome evaluateMountFailure(MountFailedException mountError, CommandResult checked) {
     if (isTooNew(checked)) {
       return tooNew();
     }
-    var failure = refusal.as(content.label("mount"));
+    var failure = mountError.toResult(content.label("mount"));
     if (failure.detail().contains("wrong fs type")
         && checked.succeeded()
-        && !complainsOfLog(checked)) {
-      return found(
+        && !reportsDirtyLog(checked)) {
+      return resultOf(
           Verdict.NOT_VERIFIABLE,
           "%s found no errors, but the kernel on %s cannot mount the file system; see dmesg"
               .formatted(checker(), host.host()));
@@ -86,7 +86,7 @@ record FileSystemCheck(
   private CommandResult runChecker() throws StorageSystemException {
     var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
     try {
-      return host.run(content.command(program).withTimeout(progress.timeLimit(Step.LONG)));
+      return host.run(content.command(program).withTimeout(progress.timeLimit(LvmStep.LONG_TIMEOUT)));
     } catch (StorageSystemException.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(
@@ -94,7 +94,7 @@ record FileSystemCheck(
     }
   }
 
-  private CheckOutcome judge(CommandResult result) throws StorageSystemException.Cancelled {
+  private CheckOutcome evaluate(CommandResult result) throws StorageSystemException.Cancelled {
     if (KILLED.contains(result.exitCode())
         || (checker().equals("e2fsck") && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
       throw new StorageSystemException.Cancelled(
@@ -102,25 +102,25 @@ record FileSystemCheck(
               .formatted(checker(), result.exitCode()));
     }
     if (result.succeeded()) {
-      return found(Verdict.PASSED, checker() + " found no errors");
+      return resultOf(Verdict.PASSED, checker() + " found no errors");
     }
-    var complaint = HumanFormat.sanitize(result.errorLine());
+    var errorLine = HumanFormat.sanitize(result.errorLine());
     if (result.exitCode() == NOT_INSTALLED || result.exitCode() == MountSandbox.NO_LOOP_DEVICE) {
-      return found(Verdict.NOT_VERIFIABLE, "cannot run %s: %s".formatted(checker(), complaint));
+      return resultOf(Verdict.NOT_VERIFIABLE, "cannot run %s: %s".formatted(checker(), errorLine));
     }
     if (isTooNew(result)) {
       return tooNew();
     }
-    if (!content.writeable() && complainsOfLog(result)) {
+    if (!content.writable() && reportsDirtyLog(result)) {
       return new CheckOutcome(
           content.label("mount without the log"),
           Verdict.PASSED,
           "the log was not replayed because the device is read-only, so %s is inconclusive"
               .formatted(checker()));
     }
-    return found(
+    return resultOf(
         Verdict.FAILED,
-        "%s exited with status %d: %s".formatted(checker(), result.exitCode(), complaint));
+        "%s exited with status %d: %s".formatted(checker(), result.exitCode(), errorLine));
   }
 
   private static boolean isTooNew(CommandResult result) {
@@ -128,18 +128,18 @@ record FileSystemCheck(
   }
 
   private CheckOutcome tooNew() {
-    return found(
+    return resultOf(
         Verdict.NOT_VERIFIABLE,
         "the file system has features that %s on %s does not support; install a newer version"
             .formatted(checker(), host.host()));
   }
 
-  private static boolean complainsOfLog(CommandResult result) {
+  private static boolean reportsDirtyLog(CommandResult result) {
     var text = (result.stdout() + result.stderr()).toLowerCase(Locale.ROOT);
     return text.contains("in a log") || text.contains("journal") || text.contains("dirty log");
   }
 
-  private CheckOutcome found(Verdict verdict, String detail) {
+  private CheckOutcome resultOf(Verdict verdict, String detail) {
     return new CheckOutcome(checkName(), verdict, detail);
   }
 

@@ -5,7 +5,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionReport.Verdict;
@@ -22,32 +22,32 @@ import org.jspecify.annotations.Nullable;
 /// its origin is mounted too. Ext gets `errors=remount-ro`, as its superblock could otherwise make
 /// the host panic.
 public final class PrivateMount implements AutoCloseable {
-  private static final String SAFE = "nosuid,nodev,noexec";
-  private static final String WITHOUT_LINKS = SAFE + ",nosymfollow";
-  private static final List<String> NOTHING = List.of("true");
+  private static final String SAFE_OPTIONS = "nosuid,nodev,noexec";
+  private static final String NO_SYMLINK_OPTIONS = SAFE_OPTIONS + ",nosymfollow";
+  private static final List<String> NO_OP = List.of("true");
 
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final Path directory;
   private @Nullable String safestOptions;
 
   /// A file system could not be mounted.
-  static final class NotMounted extends Exception {
+  static final class MountFailedException extends Exception {
     private static final long serialVersionUID = 1;
 
     private final Verdict verdict;
 
-    NotMounted(Verdict verdict, String reason) {
+    MountFailedException(Verdict verdict, String reason) {
       super(reason);
       this.verdict = verdict;
     }
 
     /// Failed if the file system is the cause, not verifiable if the host is.
-    CheckOutcome as(String check) {
+    CheckOutcome toResult(String check) {
       return new CheckOutcome(check, verdict, String.valueOf(getMessage()));
     }
   }
 
-  public PrivateMount(HostCommands host, Path directory) {
+  public PrivateMount(HostCommandRunner host, Path directory) {
     this.host = host;
     this.directory = directory;
   }
@@ -56,14 +56,14 @@ public final class PrivateMount implements AutoCloseable {
   ///
   /// @param directory a dedicated directory; created here and removed by [#close]
   /// @throws StorageSystemException if the directory cannot be created
-  public static PrivateMount open(HostCommands host, Path directory) throws StorageSystemException {
+  public static PrivateMount open(HostCommandRunner host, Path directory) throws StorageSystemException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
-  void mountOnce(DiskContent content, Duration deadline) throws StorageSystemException, NotMounted {
-    run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING, null);
+  void mountOnce(DiskContent content, Duration deadline) throws StorageSystemException, MountFailedException {
+    run(content, options(content) + (content.writable() ? "" : ",ro"), deadline, NO_OP, null);
   }
 
   /// Runs a program at the root of a file system, which is mounted read-only.
@@ -74,24 +74,24 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageSystemException, NotMounted {
+      throws StorageSystemException, MountFailedException {
     return run(content, options(content) + ",ro", deadline, program, sink);
   }
 
   private String options(DiskContent content) throws StorageSystemException {
     var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
-    if (content.writeable() || content.type().equals("ext2")) { // which has no log
+    if (content.writable() || content.type().equals("ext2")) { // which has no log
       return options;
     }
     return options + (content.isExt() ? ",noload" : ",norecovery");
   }
 
-  /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
+  /// Old hosts lack `nosymfollow`. There [SnapshotFileReader] alone keeps paths inside.
   private String safestOptions() throws StorageSystemException {
     if (safestOptions == null) {
       var trial =
-          HostCommand.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", directory, NOTHING));
-      safestOptions = host.run(trial).exitCode() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
+          HostCommand.of(MountSandbox.inMount("tmpfs", NO_SYMLINK_OPTIONS, "none", directory, NO_OP));
+      safestOptions = host.run(trial).exitCode() == MountSandbox.NOT_MOUNTED ? SAFE_OPTIONS : NO_SYMLINK_OPTIONS;
     }
     return safestOptions;
   }
@@ -102,17 +102,17 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageSystemException, NotMounted {
+      throws StorageSystemException, MountFailedException {
     var confined =
         MountSandbox.inMount(content.type(), options, content.path(), directory, program);
     var command = content.command(confined).withTimeout(deadline);
     var result = host.run(sink == null ? command : command.withSink(sink));
     if (isHostAtFault(result)) {
-      throw new NotMounted(
+      throw new MountFailedException(
           Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));
     }
     if (result.exitCode() == MountSandbox.NOT_MOUNTED) {
-      throw new NotMounted(
+      throw new MountFailedException(
           Verdict.FAILED, "it cannot be mounted (%s): %s".formatted(options, reason(result)));
     }
     return result;

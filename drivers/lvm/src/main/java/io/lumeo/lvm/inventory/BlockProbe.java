@@ -2,7 +2,7 @@ package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// Devices per command.
   private static final int BATCH = 100;
 
-  public static final BlockProbe NOTHING = new BlockProbe(Map.of(), false);
+  public static final BlockProbe EMPTY = new BlockProbe(Map.of(), false);
 
   public BlockProbe {
     values = Map.copyOf(values);
@@ -50,7 +50,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   }
 
   /// The size of the file system, if blkid is new enough to report it.
-  OptionalLong spannedBytes() {
+  OptionalLong fileSystemBytes() {
     try {
       return values.containsKey("FSLASTBLOCK") && values.containsKey("FSBLOCKSIZE")
           ? OptionalLong.of(
@@ -58,7 +58,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
                   Long.parseLong(values.get("FSLASTBLOCK")),
                   Long.parseLong(values.get("FSBLOCKSIZE"))))
           : OptionalLong.empty();
-    } catch (NumberFormatException | ArithmeticException odd) {
+    } catch (NumberFormatException | ArithmeticException malformed) {
       return OptionalLong.empty();
     }
   }
@@ -67,30 +67,30 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// `find` then probes the rest.
   ///
   /// @param warnings gets a line for each unreadable device, which the result omits
-  static Map<String, BlockProbe> all(HostCommands host, List<String> devices, List<String> warnings)
+  static Map<String, BlockProbe> probeAll(HostCommandRunner host, List<String> devices, List<String> warnings)
       throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
-    for (var some : batches(devices)) {
-      var result = host.run(command(some));
+    for (var batch : batches(devices)) {
+      var result = host.run(command(batch));
       found.putAll(parse(result.stdout()));
-      var silent = silent(some, found);
-      if (!silent.isEmpty()) {
+      var unreported = unreported(batch, found);
+      if (!unreported.isEmpty()) {
         // `blkid` stopped at the first of these.
-        put(host, silent.getFirst(), result, found, warnings);
-        ofEach(host, silent.subList(1, silent.size()), found, warnings);
+        put(host, unreported.getFirst(), result, found, warnings);
+        probeEach(host, unreported.subList(1, unreported.size()), found, warnings);
       }
     }
     return found;
   }
 
-  /// Like [#all] at a tenth of the CPU time and I/O, for display only. ZFS is probed only where
+  /// Like [#probeAll] at a tenth of the CPU time and I/O, for display only. ZFS is probed only where
   /// nothing else is found, so stale ZFS labels under a file system do not make it [#ambivalent].
-  static Map<String, BlockProbe> quickly(
-      HostCommands host, List<String> devices, List<String> warnings) throws StorageSystemException {
+  static Map<String, BlockProbe> probeAllFast(
+      HostCommandRunner host, List<String> devices, List<String> warnings) throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
-    for (var some : batches(devices)) {
-      found.putAll(parse(host.run(command(QUICK_BLKID, some)).stdout()));
-      ofEach(host, silent(some, found), found, warnings);
+    for (var batch : batches(devices)) {
+      found.putAll(parse(host.run(command(QUICK_BLKID, batch)).stdout()));
+      probeEach(host, unreported(batch, found), found, warnings);
     }
     return found;
   }
@@ -100,12 +100,12 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return targets.stream().gather(Gatherers.windowFixed(BATCH)).toList();
   }
 
-  private static List<String> silent(List<String> devices, Map<String, BlockProbe> found) {
+  private static List<String> unreported(List<String> devices, Map<String, BlockProbe> found) {
     return devices.stream().filter(device -> !found.containsKey(device)).toList();
   }
 
   private static void put(
-      HostCommands host,
+      HostCommandRunner host,
       String device,
       CommandResult result,
       Map<String, BlockProbe> found,
@@ -120,10 +120,10 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
 
   /// Runs one `blkid` per device from one command. If stderr is empty, devices without output are
   /// blank; otherwise each of them is probed alone.
-  private static void ofEach(
-      HostCommands host, List<String> devices, Map<String, BlockProbe> found, List<String> warnings)
+  private static void probeEach(
+      HostCommandRunner host, List<String> devices, Map<String, BlockProbe> found, List<String> warnings)
       throws StorageSystemException {
-    boolean isSilent = false;
+    boolean noErrors = false;
     if (devices.size() > 1) {
       var arguments = new ArrayList<>(List.of("find"));
       arguments.addAll(devices);
@@ -132,11 +132,11 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
       arguments.addAll(List.of("{}", ";"));
       var result = host.run(HostCommand.of(arguments).withTimeout(DEADLINE));
       found.putAll(parse(result.stdout()));
-      isSilent = result.stderr().isBlank();
+      noErrors = result.stderr().isBlank();
     }
     for (var device : devices) {
-      if (!found.containsKey(device) && isSilent) {
-        found.put(device, NOTHING);
+      if (!found.containsKey(device) && noErrors) {
+        found.put(device, EMPTY);
       } else if (!found.containsKey(device)) {
         var result = host.run(command(List.of(device)));
         found.putAll(parse(result.stdout()));
@@ -151,35 +151,35 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// check first.
   ///
   /// @throws StorageSystemException if `blkid` fails
-  public static BlockProbe one(HostCommands host, String device) throws StorageSystemException {
-    return ask(host, command(List.of(device)), device);
+  public static BlockProbe probe(HostCommandRunner host, String device) throws StorageSystemException {
+    return run(host, command(List.of(device)), device);
   }
 
   /// Probes a range of one device.
   ///
   /// @throws StorageSystemException if `blkid` fails
-  public static BlockProbe ofRange(
-      HostCommands host, String device, long offsetBytes, long sizeBytes) throws StorageSystemException {
+  public static BlockProbe probeRange(
+      HostCommandRunner host, String device, long offsetBytes, long sizeBytes) throws StorageSystemException {
     var blkid = new ArrayList<>(BLKID);
     blkid.addAll(2, List.of("-O", Long.toString(offsetBytes), "-S", Long.toString(sizeBytes)));
-    return ask(host, command(blkid, List.of(device)), device);
+    return run(host, command(blkid, List.of(device)), device);
   }
 
-  private static BlockProbe ask(HostCommands host, HostCommand command, String device)
+  private static BlockProbe run(HostCommandRunner host, HostCommand command, String device)
       throws StorageSystemException {
     var result = host.run(command);
     return result.succeeded()
-        ? parse(result.stdout()).getOrDefault(device, NOTHING)
+        ? parse(result.stdout()).getOrDefault(device, EMPTY)
         : withoutType(host, command, result);
   }
 
   /// Interprets the exit status for a device without output.
-  private static BlockProbe withoutType(HostCommands host, HostCommand command, CommandResult result)
+  private static BlockProbe withoutType(HostCommandRunner host, HostCommand command, CommandResult result)
       throws StorageSystemException {
     return switch (result.exitCode()) {
       case AMBIVALENT -> new BlockProbe(Map.of(), true);
-      case 0, NOTHING_FOUND -> NOTHING;
-      default -> throw host.failed(command, result);
+      case 0, NOTHING_FOUND -> EMPTY;
+      default -> throw host.toFailure(command, result);
     };
   }
 
@@ -211,7 +211,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
       }
     }
     var found = new HashMap<String, BlockProbe>();
-    byDevice.forEach((device, words) -> found.put(device, new BlockProbe(words, false)));
+    byDevice.forEach((device, tags) -> found.put(device, new BlockProbe(tags, false)));
     return found;
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,11 +15,11 @@ import java.util.function.Predicate;
 /// Caches command results that seldom change, for a few minutes: LVM's configuration and installed
 /// programs. Each costs as much as a full report.
 ///
-/// Call [#forget] before a decision that depends on them. Thread-safe.
+/// Call [#invalidate] before a decision that depends on them. Thread-safe.
 public final class CommandCache {
   static final Duration TIME_TO_LIVE = Duration.ofMinutes(5);
 
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final InstantSource clock;
 
   /// Replaced on invalidation, so that a command still in flight cannot store a stale result.
@@ -31,26 +31,26 @@ public final class CommandCache {
     }
   }
 
-  CommandCache(HostCommands host, InstantSource clock) {
+  CommandCache(HostCommandRunner host, InstantSource clock) {
     this(host, clock, new AtomicReference<>(new ConcurrentHashMap<>()));
   }
 
   private CommandCache(
-      HostCommands host, InstantSource clock, AtomicReference<Map<String, Entry>> entries) {
+      HostCommandRunner host, InstantSource clock, AtomicReference<Map<String, Entry>> entries) {
     this.host = host;
     this.clock = clock;
     this.entries = entries;
   }
 
   /// Returns a view of this cache that runs misses through `other`.
-  CommandCache through(HostCommands other) {
+  CommandCache withRunner(HostCommandRunner other) {
     return new CommandCache(other, clock, entries);
   }
 
   /// Whether the command has no unexpired result.
-  boolean lacks(HostCommand command) {
-    var known = entries.get().get(command.toString());
-    return known == null || !known.isRecent(clock.instant());
+  boolean isMissing(HostCommand command) {
+    var cached = entries.get().get(command.toString());
+    return cached == null || !cached.isRecent(clock.instant());
   }
 
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
@@ -63,26 +63,26 @@ public final class CommandCache {
   /// Returns the cached or fresh result, caching only results that match the predicate.
   ///
   /// @throws StorageSystemException if the command cannot be run
-  public CommandResult run(HostCommand command, Predicate<CommandResult> holds) throws StorageSystemException {
-    var since = entries.get();
+  public CommandResult run(HostCommand command, Predicate<CommandResult> cacheable) throws StorageSystemException {
+    var current = entries.get();
     var now = clock.instant();
-    var known = since.get(command.toString());
-    if (known != null && known.isRecent(now)) {
-      return known.result();
+    var cached = current.get(command.toString());
+    if (cached != null && cached.isRecent(now)) {
+      return cached.result();
     }
     var result = host.run(command);
-    if (holds.test(result)) {
-      since.put(command.toString(), new Entry(now, result));
+    if (cacheable.test(result)) {
+      current.put(command.toString(), new Entry(now, result));
     }
     return result;
   }
 
   /// Empties the cache.
-  void forget() {
+  void invalidate() {
     entries.set(new ConcurrentHashMap<>());
   }
 
-  HostCommands host() {
+  HostCommandRunner host() {
     return host;
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
@@ -16,11 +16,11 @@ import java.util.regex.Pattern;
 /// @param name the name in `/dev/mapper`
 /// @param offsetBytes the start offset on the volume, after the LUKS header
 /// @param sizeBytes the mapped size
-/// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
+/// @param requiresKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
 ///     resize` needs the key file
 /// @param discards whether discards are passed down
 public record CryptMapping(
-    String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
+    String name, long offsetBytes, long sizeBytes, boolean requiresKey, boolean discards) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   /// `dmsetup` masks keys with zeros.
@@ -57,7 +57,7 @@ public record CryptMapping(
   }
 
   /// Reads a host's mappings, keyed by the number of the underlying device, such as `253:4`.
-  static Map<String, CryptMapping> all(HostCommands host) throws StorageSystemException {
+  static Map<String, CryptMapping> readAll(HostCommandRunner host) throws StorageSystemException {
     var output = host.expectSuccess(COMMAND);
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
       throw new StorageSystemException.CommandFailed(

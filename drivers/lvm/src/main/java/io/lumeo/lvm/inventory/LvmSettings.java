@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.lvm.report.GroupRow;
-import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.lvm.report.VolumeGroupRow;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import java.util.Map;
 
 /// The host's LVM configuration, from `lvmconfig`.
@@ -14,11 +14,11 @@ import java.util.Map;
 /// @param profileDirectory the directory of profiles
 /// @param systemId the host's system id, or empty
 public record LvmSettings(
-    Extension thinPools,
-    Extension snapshots,
+    AutoExtendSettings thinPools,
+    AutoExtendSettings snapshots,
     boolean monitoring,
     boolean monitorAlive,
-    Map<String, Extension> profiles,
+    Map<String, AutoExtendSettings> profiles,
     String profileDirectory,
     String systemId) {
 
@@ -30,19 +30,19 @@ public record LvmSettings(
   ///
   /// @param thresholdPercent the usage that triggers an extension; 100 disables it
   /// @param stepPercent the increment, relative to the current size
-  public record Extension(int thresholdPercent, int stepPercent) {
+  public record AutoExtendSettings(int thresholdPercent, int stepPercent) {
 
     /// LVM's own defaults: off.
-    public static final Extension OFF = new Extension(100, 20);
+    public static final AutoExtendSettings OFF = new AutoExtendSettings(100, 20);
 
-    public boolean on() {
+    public boolean isEnabled() {
       return thresholdPercent < 100;
     }
   }
 
   /// Returns the effective settings of a thin pool: from its profile, else its volume group's, else
   /// the host's.
-  public Extension ruleFor(VolumeRow pool, GroupRow group) {
+  public AutoExtendSettings ruleFor(LogicalVolumeRow pool, VolumeGroupRow group) {
     var profile = pool.profile().isEmpty() ? group.profile() : pool.profile();
     return profiles.getOrDefault(profile, thinPools);
   }

@@ -3,7 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -41,25 +41,25 @@ final class MountTable {
           .withTimeout(DEADLINE);
 
   /// Mounts hidden by a later mount on the same path.
-  private final Set<Mount> covered;
+  private final Set<MountEntry> shadowed;
 
-  private final Map<String, List<Mount>> byDevice;
-  private final Map<String, List<Mount>> bySource;
+  private final Map<String, List<MountEntry>> byDevice;
+  private final Map<String, List<MountEntry>> bySource;
 
-  private MountTable(List<Mount> mounts) {
-    this.covered = covered(mounts);
-    this.byDevice = mounts.stream().collect(Collectors.groupingBy(Mount::device));
+  private MountTable(List<MountEntry> mounts) {
+    this.shadowed = shadowed(mounts);
+    this.byDevice = mounts.stream().collect(Collectors.groupingBy(MountEntry::device));
     this.bySource =
         mounts.stream().collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
   }
 
-  static MountTable read(HostCommands host) throws StorageSystemException {
+  static MountTable read(HostCommandRunner host) throws StorageSystemException {
     var result = host.run(COMMAND);
     if (result.exitCode() == 1 && result.stdout().isBlank()) {
       return new MountTable(List.of());
     }
     if (!result.succeeded()) {
-      throw host.failed(COMMAND, result);
+      throw host.toFailure(COMMAND, result);
     }
     try {
       return parse(result.stdout());
@@ -70,19 +70,19 @@ final class MountTable {
   }
 
   static MountTable parse(String text) throws InvalidJsonException {
-    return new MountTable(below(Json.readOutput("findmnt", text), "filesystems").toList());
+    return new MountTable(flatten(Json.readOutput("findmnt", text), "filesystems").toList());
   }
 
   /// The mounts of an array, each after its children in case the list is a tree after all.
-  private static Stream<Mount> below(@Nullable Object tree, String field) {
+  private static Stream<MountEntry> flatten(@Nullable Object tree, String field) {
     return Json.at(tree, field) instanceof List<?> nodes
         ? nodes.stream()
-            .flatMap(node -> Stream.concat(below(node, "children"), Stream.of(mount(node))))
+            .flatMap(node -> Stream.concat(flatten(node, "children"), Stream.of(mount(node))))
         : Stream.empty();
   }
 
-  private static Mount mount(Object node) {
-    return new Mount(
+  private static MountEntry mount(Object node) {
+    return new MountEntry(
         text(node, "target"),
         text(node, "source"),
         text(node, "maj:min"),
@@ -100,27 +100,27 @@ final class MountTable {
     return text.matches("\\d{1,18}") ? Long.valueOf(text) : null;
   }
 
-  private static Set<Mount> covered(List<Mount> mounts) {
-    var covered = new HashSet<Mount>();
+  private static Set<MountEntry> shadowed(List<MountEntry> mounts) {
+    var shadowed = new HashSet<MountEntry>();
     var later = new HashSet<String>();
     for (var mount : mounts.reversed()) {
       if (!later.add(mount.target())) {
-        covered.add(mount);
+        shadowed.add(mount);
       }
     }
-    return covered;
+    return shadowed;
   }
 
   /// Returns the mounts of a device, reachable and shortest paths first. Matches by device number,
   /// or by path for file systems with their own numbers (btrfs).
-  List<Mount> of(String device, List<String> paths) {
+  List<MountEntry> of(String device, List<String> paths) {
     var found = new LinkedHashSet<>(byDevice.getOrDefault(device, List.of()));
     paths.forEach(path -> found.addAll(bySource.getOrDefault(path, List.of())));
     return found.stream()
         .sorted(
-            Comparator.comparing((Mount mount) -> covered.contains(mount))
+            Comparator.comparing((MountEntry mount) -> shadowed.contains(mount))
                 .thenComparingInt(mount -> mount.target().length())
-                .thenComparing(Mount::target))
+                .thenComparing(MountEntry::target))
         .toList();
   }
 

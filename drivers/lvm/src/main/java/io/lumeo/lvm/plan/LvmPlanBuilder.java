@@ -3,8 +3,8 @@ package io.lumeo.lvm.plan;
 import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.execution.BackupName;
-import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.lvm.execution.MetadataBackupName;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -21,12 +21,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a plan of LVM steps for one volume group.
-public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
+public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
   private final String system;
-  private final PlanContext context;
+  private final LvmPlanContext context;
   private final Change change;
 
-  public LvmPlanBuilder(String system, PlanContext context, Change change) {
+  public LvmPlanBuilder(String system, LvmPlanContext context, Change change) {
     super(context.id());
     this.system = system;
     this.context = context;
@@ -43,7 +43,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     return context.group().volume(storedName).map(LvmPlanBuilder::ref);
   }
 
-  private static VolumeRef ref(VolumeRow row) {
+  private static VolumeRef ref(LogicalVolumeRow row) {
     return new VolumeRef(
         row.uuid(),
         row.name(),
@@ -54,7 +54,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
 
   @Override
   protected String displayName(String name) {
-    return context.in(name);
+    return context.qualify(name);
   }
 
   /// The name of a volume that may get hidden sub-volumes must allow for their suffixes.
@@ -65,29 +65,29 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
         volume == null
             ? (change instanceof Change.CreateVolume || change instanceof Change.CreateThinPool)
             : !volume.isThin() && !volume.isClassicSnapshot();
-    Names.checkVolume(
+    LvmNameValidator.checkVolume(
         context.groupName(),
         name,
         mayHaveParts
-            ? LvmNameRules.LONGEST_DEVICE_NAME
-            : LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
+            ? LvmNameRules.MAX_DEVICE_NAME_LENGTH
+            : LvmNameRules.MAX_SNAPSHOT_DEVICE_NAME_LENGTH);
   }
 
   @Override
   protected void checkTag(String tag) throws Refused {
-    Names.checkTag(tag);
+    LvmNameValidator.checkTag(tag);
   }
 
   @Override
   protected void checkRemovable(String uuid) throws StorageSystemException {
     var volume = context.volume(uuid);
-    Guards.visible(volume);
-    Guards.isNotAPool(volume);
-    Guards.madeByLumeo(volume);
-    Guards.settled(volume);
-    Guards.notInUse(volume);
-    Guards.hasNoClassicSnapshots(context, volume);
-    Guards.isNoExternalOrigin(volume);
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireNotPool(volume);
+    LvmChangeValidator.requireManaged(volume);
+    LvmChangeValidator.requireStable(volume);
+    LvmChangeValidator.requireNotInUse(volume);
+    LvmChangeValidator.requireNoClassicSnapshots(context, volume);
+    LvmChangeValidator.requireNotExternalOrigin(volume);
   }
 
   /// Renaming and tagging are two commands. They are ordered so that a volume with a trash name
@@ -96,40 +96,40 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   protected void update(VolumeUpdate update) throws StorageSystemException {
     var volume = context.volume(update.uuid());
     var name = update.storedName();
-    Guards.visible(volume);
+    LvmChangeValidator.requireVisible(volume);
     if (update.renames() || update.leavesTrash()) {
-      Guards.settled(volume);
+      LvmChangeValidator.requireStable(volume);
     }
-    touching(volume).backUp();
+    affects(volume).backUp();
     if (update.entersTrash()) {
       moveToTrash(volume, update);
       return;
     }
     if (update.renames()) {
-      step(VolumePlans.renaming(context, volume, name));
+      step(LvmVolumePlanner.renameStep(context, volume, name));
     }
     if (!update.tags().equals(volume.tags())) {
-      step(VolumePlans.tagging(volume, name, update.addedTags(), update.removedTags()));
+      step(LvmVolumePlanner.tagStep(volume, name, update.addedTags(), update.removedTags()));
     }
     if (update.leavesTrash() && !volume.active()) {
-      step(VolumePlans.activation(volume, name));
+      step(LvmVolumePlanner.activateStep(volume, name));
     }
     if (change instanceof Change.Rename) {
       note("references to %s, such as in fstab, must be updated", context.device(volume.name()));
     }
   }
 
-  private void moveToTrash(VolumeRow volume, VolumeUpdate update) {
+  private void moveToTrash(LogicalVolumeRow volume, VolumeUpdate update) {
     var added = update.addedTags();
     if (volume.readOnly()) {
       added.add(VolumeTags.TRASH_READ_ONLY);
     }
-    step(VolumePlans.tagging(volume, volume.name(), added, update.removedTags()));
-    step(VolumePlans.renaming(context, volume, update.storedName()));
+    step(LvmVolumePlanner.tagStep(volume, volume.name(), added, update.removedTags()));
+    step(LvmVolumePlanner.renameStep(context, volume, update.storedName()));
     if (volume.isClassicSnapshot()) {
       note("a classic snapshot keeps filling as its origin changes, and can overflow");
     } else if (volume.active()) {
-      step(VolumePlans.deactivation(volume, update.storedName()));
+      step(LvmVolumePlanner.deactivateStep(volume, update.storedName()));
     }
   }
 
@@ -143,15 +143,15 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
               .of(volume.fullName())
               .withInstruction("restore it: {command}"));
     }
-    Guards.poolAllowsDeletionOf(context, volume);
-    return removal(volume);
+    LvmChangeValidator.checkPoolAllowsDeletion(context, volume);
+    return addRemoval(volume);
   }
 
   /// Removes a volume that has passed the guards.
-  public LvmPlanBuilder removal(VolumeRow volume) {
-    return touching(volume)
+  public LvmPlanBuilder addRemoval(LogicalVolumeRow volume) {
+    return affects(volume)
         .backUp()
-        .step(VolumePlans.removing(volume))
+        .step(LvmVolumePlanner.removeStep(volume))
         .expect("%s (%s) is removed", volume.fullName(), HumanFormat.bytes(volume.sizeBytes()))
         .note(
             volume.isThin()
@@ -160,18 +160,18 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
                     + " reused, unless LVM discards it (issue_discards in lvm.conf)");
   }
 
-  LvmPlanBuilder touching(VolumeRow volume) {
+  LvmPlanBuilder affects(LogicalVolumeRow volume) {
     return addVolume(volume.uuid());
   }
 
-  LvmPlanBuilder step(Step step) {
-    step.requires().forEach(condition -> require("%s", condition.words()));
-    return addStep(step, step.shown());
+  LvmPlanBuilder step(LvmStep step) {
+    step.preconditions().forEach(condition -> require("%s", condition.description()));
+    return addStep(step, step.toPlanStep());
   }
 
   /// Adds an `lvcreate` step that runs while the file systems of
-  /// [io.lumeo.lvm.inventory.LayeredMounts] are frozen.
-  LvmPlanBuilder frozenStep(Step creation) {
+  /// [io.lumeo.lvm.inventory.LayeredMountFinder] are frozen.
+  LvmPlanBuilder frozenStep(LvmStep creation) {
     var mounts = context.inputs().layeredMounts();
     var arguments = new ArrayList<>(creation.arguments());
     // LVM would block while it writes its own backup to a frozen /etc/lvm.
@@ -181,36 +181,36 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     }
     mounts.forEach(
         mount -> note("%s is frozen while the snapshot is taken", HumanFormat.sanitize(mount)));
-    step(creation.running(FileSystemFreeze.wrap(mounts, arguments)));
+    step(creation.withArguments(FileSystemFreeze.wrap(mounts, arguments)));
     return defersBackup
         ? step(
-            Step.harmless(
+            LvmStep.harmless(
                 "update LVM's backup of " + context.groupName(),
                 LvmCommand.of("vgcfgbackup", context.groupName())))
         : this;
   }
 
   /// Adds steps that back up the group's metadata to Lumeo's backup directory, under a
-  /// [BackupName].
+  /// [MetadataBackupName].
   LvmPlanBuilder backUp() {
     var directory = context.rules().backupDirectory().toString();
     var file = directory + "/" + backupName().fileName();
-    return step(Step.harmless(
+    return step(LvmStep.harmless(
             "create the backup directory", List.of("mkdir", "-p", "-m", "700", directory)))
-        .step(Step.backUp(context.groupName(), file));
+        .step(LvmStep.backUp(context.groupName(), file));
   }
 
-  BackupName backupName() {
-    return new BackupName(
+  MetadataBackupName backupName() {
+    return new MetadataBackupName(
         context.groupName(), context.group().group().sequence(), change.kind(), context.id());
   }
 
   /// Returns an empty plan, for a state that already matches the request.
-  ExecutablePlan<Step> alreadySo(String why) {
-    return new LvmPlanBuilder(system, context, change).note("%s", why).build();
+  ExecutablePlan<LvmStep> noChange(String reason) {
+    return new LvmPlanBuilder(system, context, change).note("%s", reason).build();
   }
 
-  public ExecutablePlan<Step> build() {
+  public ExecutablePlan<LvmStep> build() {
     return build(system, change, context.groupUuid(), context.group().group().sequence());
   }
 }

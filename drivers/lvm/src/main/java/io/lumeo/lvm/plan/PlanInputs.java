@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LvmVersion;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// @param bootReference the boot-time UUID or label reference to the origin of a classic snapshot,
 ///     if any
 /// @param layeredMounts the mount points to freeze for a snapshot: see
-///     [io.lumeo.lvm.inventory.LayeredMounts]
+///     [io.lumeo.lvm.inventory.LayeredMountFinder]
 public record PlanInputs(
-    Map<String, Content> devices,
+    Map<String, VolumeContent> devices,
     Set<String> missingTools,
     Map<String, String> backups,
     @Nullable LvmVersion version,
@@ -34,7 +34,7 @@ public record PlanInputs(
   }
 
   public PlanInputs(
-      Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
+      Map<String, VolumeContent> devices, Set<String> missingTools, Map<String, String> backups) {
     this(devices, missingTools, backups, null, null, List.of());
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.report;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// @param layer what the device is of the volume: `tpool`, `real`, `cow`…; empty for the volume
 ///   itself
 public record DeviceMapperUuid(String volume, String layer) {
-  private static final Pattern FORM =
+  private static final Pattern PATTERN =
       Pattern.compile("LVM-[A-Za-z0-9]{32}([A-Za-z0-9]{32})(?:-(.*))?");
 
   private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -32,7 +32,7 @@ public record DeviceMapperUuid(String volume, String layer) {
   /// Runs a [#listing] and returns LVM's devices, keyed by their other fields joined with colons.
   ///
   /// @throws StorageSystemException if `dmsetup` fails
-  public static Map<String, DeviceMapperUuid> list(HostCommands host, HostCommand listing)
+  public static Map<String, DeviceMapperUuid> list(HostCommandRunner host, HostCommand listing)
       throws StorageSystemException {
     var devices = new HashMap<String, DeviceMapperUuid>();
     for (var line : host.expectSuccess(listing).lines().toList()) {
@@ -44,7 +44,7 @@ public record DeviceMapperUuid(String volume, String layer) {
   }
 
   static Optional<DeviceMapperUuid> parse(String text) {
-    var found = FORM.matcher(text);
+    var found = PATTERN.matcher(text);
     if (!found.matches()) {
       return Optional.empty();
     }

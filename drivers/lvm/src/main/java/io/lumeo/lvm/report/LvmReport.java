@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /// @param groups the volume groups
 /// @param freeDevices physical volumes that belong to no group
 /// @param messages LVM's warnings and errors, one line each
-public record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> messages) {
+public record LvmReport(List<VolumeGroup> groups, List<PhysicalVolumeRow> freeDevices, List<String> messages) {
   public LvmReport {
     groups = List.copyOf(groups);
     freeDevices = List.copyOf(freeDevices);
@@ -19,18 +19,18 @@ public record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<St
   }
 
   /// A volume group with its devices and all its volumes, hidden ones too.
-  public record Group(GroupRow group, List<DeviceRow> devices, List<VolumeRow> volumes) {
-    public Group {
+  public record VolumeGroup(VolumeGroupRow group, List<PhysicalVolumeRow> devices, List<LogicalVolumeRow> volumes) {
+    public VolumeGroup {
       devices = List.copyOf(devices);
       volumes = List.copyOf(volumes);
     }
 
     /// The volume of that name, hidden or not.
-    public Optional<VolumeRow> volume(String name) {
+    public Optional<LogicalVolumeRow> volume(String name) {
       return volumes.stream().filter(volume -> volume.name().equals(name)).findFirst();
     }
 
-    public Optional<DeviceRow> device(String path) {
+    public Optional<PhysicalVolumeRow> device(String path) {
       return devices.stream().filter(device -> device.path().equals(path)).findFirst();
     }
 
@@ -38,19 +38,19 @@ public record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<St
     public long spareBytes() {
       return volumes.stream()
           .filter(volume -> volume.role().contains("spare"))
-          .mapToLong(VolumeRow::sizeBytes)
+          .mapToLong(LogicalVolumeRow::sizeBytes)
           .max()
           .orElse(0);
     }
 
     /// Returns the volume that stores this one's data: its hidden cache origin, or itself.
-    public VolumeRow behindCache(VolumeRow volume) {
+    public LogicalVolumeRow uncached(LogicalVolumeRow volume) {
       return volume.cacheOrigin().flatMap(this::volume).orElse(volume);
     }
 
     /// Whether dm-cache keeps the data and the metadata of a volume's cache in one volume
     /// (`--cachevol`), and not in a cache pool.
-    public boolean hasCacheVolume(VolumeRow volume) {
+    public boolean hasCacheVolume(LogicalVolumeRow volume) {
       return volume
           .cache()
           .flatMap(this::volume)
@@ -59,35 +59,35 @@ public record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<St
     }
   }
 
-  public Optional<Group> group(String uuid) {
+  public Optional<VolumeGroup> group(String uuid) {
     return groups.stream().filter(group -> group.group().uuid().equals(uuid)).findFirst();
   }
 
-  public Optional<VolumeRow> volume(String uuid) {
+  public Optional<LogicalVolumeRow> volume(String uuid) {
     return volumes().filter(volume -> volume.uuid().equals(uuid)).findFirst();
   }
 
   /// The volume of that name in the group of that uuid.
-  public Optional<VolumeRow> volume(String groupUuid, String name) {
+  public Optional<LogicalVolumeRow> volume(String groupUuid, String name) {
     return group(groupUuid).flatMap(group -> group.volume(name));
   }
 
   /// The volumes of all groups, hidden ones too.
-  public Stream<VolumeRow> volumes() {
+  public Stream<LogicalVolumeRow> volumes() {
     return groups.stream().flatMap(group -> group.volumes().stream());
   }
 
-  public Stream<VolumeRow> thinPools() {
-    return volumes().filter(VolumeRow::isThinPool);
+  public Stream<LogicalVolumeRow> thinPools() {
+    return volumes().filter(LogicalVolumeRow::isThinPool);
   }
 
   /// The physical volumes of all groups.
-  public Stream<DeviceRow> devices() {
+  public Stream<PhysicalVolumeRow> devices() {
     return groups.stream().flatMap(group -> group.devices().stream());
   }
 
   /// The uuids that differ from LVM's, by LVM's UUID: see
-  /// [io.lumeo.lvm.inventory.VolumeIdentities].
+  /// [io.lumeo.lvm.inventory.VolumeUuidResolver].
   public Map<String, String> reassignedUuids() {
     var uuids = new HashMap<String, String>();
     volumes()

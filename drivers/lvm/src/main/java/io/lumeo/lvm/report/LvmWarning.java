@@ -36,22 +36,22 @@ public record LvmWarning(Kind kind, String subject, String detail) {
     /// A device that is smaller than it was when it became a physical volume.
     SHRUNK("Device (\\S+) has size of \\d+ sectors which is smaller"),
     /// A name that several groups have.
-    NAME_TWICE("VG name (\\S+) is used by VGs"),
+    DUPLICATE_GROUP_NAME("VG name (\\S+) is used by VGs"),
     /// A missing device of the devices file, by its last known name.
     NOT_FOUND("Devices file .*last seen on (\\S+) not found"),
     /// The full text of an unrecognized message.
     OTHER("(.+)");
 
     @SuppressWarnings("ImmutableEnumChecker") // Stream.toList cannot be changed
-    private final List<Pattern> wordings;
+    private final List<Pattern> patterns;
 
-    Kind(String... wordings) {
-      this.wordings = Stream.of(wordings).map(Pattern::compile).toList();
+    Kind(String... patterns) {
+      this.patterns = Stream.of(patterns).map(Pattern::compile).toList();
     }
   }
 
   /// Lines that accompany a known warning or repeat the report's fields.
-  private static final Pattern SAID_ELSEWHERE =
+  private static final Pattern REDUNDANT =
       Pattern.compile(
           String.join(
               "|",
@@ -67,18 +67,18 @@ public record LvmWarning(Kind kind, String subject, String detail) {
               "have changed sizes"));
 
   /// Parses messages into distinct warnings, in order.
-  public static List<LvmWarning> in(List<String> messages) {
+  public static List<LvmWarning> parseAll(List<String> messages) {
     return messages.stream()
-        .filter(SAID_ELSEWHERE.asPredicate().negate())
-        .flatMap(message -> of(message).stream())
+        .filter(REDUNDANT.asPredicate().negate())
+        .flatMap(message -> parse(message).stream())
         .distinct()
         .toList();
   }
 
-  private static Optional<LvmWarning> of(String message) {
+  private static Optional<LvmWarning> parse(String message) {
     for (var kind : Kind.values()) {
-      for (var wording : kind.wordings) {
-        var found = wording.matcher(message);
+      for (var pattern : kind.patterns) {
+        var found = pattern.matcher(message);
         if (found.find()) {
           return Optional.of(
               new LvmWarning(kind, found.group(1), found.groupCount() > 1 ? found.group(2) : ""));

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.transfer;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
@@ -15,12 +15,12 @@ import java.util.concurrent.FutureTask;
 /// Streams data to or from one long-running command, since over ssh a command per buffer would cost
 /// more than the data. Not thread-safe.
 final class DeviceStream {
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final Pipe pipe;
   private final FutureTask<String> command;
   private long position;
 
-  private DeviceStream(HostCommands host, Pipe pipe, FutureTask<String> command, long position) {
+  private DeviceStream(HostCommandRunner host, Pipe pipe, FutureTask<String> command, long position) {
     this.host = host;
     this.pipe = pipe;
     this.command = command;
@@ -30,17 +30,17 @@ final class DeviceStream {
   /// Starts a command to read from.
   ///
   /// @param position the device offset at which its output begins
-  static DeviceStream reading(HostCommands host, HostCommand command, long position)
+  static DeviceStream openForReading(HostCommandRunner host, HostCommand command, long position)
       throws StorageSystemException {
     var pipe = pipe();
-    return begin(host, pipe, command.withSink(pipe.sink()), pipe.sink(), position);
+    return start(host, pipe, command.withSink(pipe.sink()), pipe.sink(), position);
   }
 
   /// Starts a command to write to.
-  static DeviceStream writing(HostCommands host, HostCommand command, long position)
+  static DeviceStream openForWriting(HostCommandRunner host, HostCommand command, long position)
       throws StorageSystemException {
     var pipe = pipe();
-    return begin(host, pipe, command.withSource(pipe.source()), pipe.source(), position);
+    return start(host, pipe, command.withSource(pipe.source()), pipe.source(), position);
   }
 
   private static Pipe pipe() throws CommandFailed {
@@ -52,8 +52,8 @@ final class DeviceStream {
   }
 
   /// @param end the command's end of the pipe, closed when it exits
-  private static DeviceStream begin(
-      HostCommands host, Pipe pipe, HostCommand command, Channel end, long position) {
+  private static DeviceStream start(
+      HostCommandRunner host, Pipe pipe, HostCommand command, Channel end, long position) {
     var task =
         new FutureTask<>(() -> {
           try (end) {
@@ -69,7 +69,7 @@ final class DeviceStream {
     return position;
   }
 
-  ByteBuffer take(int lengthBytes) throws StorageSystemException {
+  ByteBuffer read(int lengthBytes) throws StorageSystemException {
     var bytes = ByteBuffer.allocate(lengthBytes);
     try {
       int read;
@@ -89,7 +89,7 @@ final class DeviceStream {
     return bytes.flip();
   }
 
-  void give(ByteBuffer bytes) throws StorageSystemException {
+  void write(ByteBuffer bytes) throws StorageSystemException {
     position += bytes.remaining();
     var rest = bytes.duplicate();
     try {
@@ -122,7 +122,7 @@ final class DeviceStream {
     close(pipe.source());
     try {
       await();
-    } catch (CommandFailed | StorageSystemException.Unreachable notReadToItsEnd) {
+    } catch (CommandFailed | StorageSystemException.Unreachable expected) {
       return;
     }
   }

@@ -2,9 +2,9 @@ package io.lumeo.lvm.transfer;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.HostCommands;
-import io.lumeo.lvm.inventory.HostState;
-import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
@@ -20,14 +20,14 @@ import java.util.stream.Collectors;
 
 /// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
 /// metadata snapshot.
-public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataSnapshots) {
+public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManager metadataSnapshots) {
   /// Short, as the metadata snapshot pins the pool's metadata blocks.
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   private static final Duration DELTA_DEADLINE = Duration.ofSeconds(10);
 
   /// Maximum snapshot pairs compared; newer snapshots then count only their exclusive bytes.
-  private static final int MOST_DELTAS = 32;
+  private static final int MAX_DELTAS = 32;
 
   private static final int DELTA_LIMIT_BYTES = 8 << 20;
 
@@ -36,7 +36,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
   /// @throws StorageSystemException.Refused if the pool has too little free metadata space
-  public List<SnapshotSpace> read(HostState state, String poolUuid) throws StorageSystemException {
+  public List<SnapshotSpace> read(LvmHostState state, String poolUuid) throws StorageSystemException {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
         if (pool.uuid().equals(poolUuid) && pool.isThinPool() && pool.active()) {
@@ -45,7 +45,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
                   .filter(volume -> volume.isThin() && volume.pool().equals(pool.name()))
                   .toList();
           if (thin.stream().anyMatch(SnapshotSpaceReader::hasKnownOrigin)) {
-            return metadataSnapshots.during(state, pool, metadata -> read(metadata, thin));
+            return metadataSnapshots.withSnapshot(state, pool, metadata -> read(metadata, thin));
           }
         }
       }
@@ -53,23 +53,23 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
     return List.of();
   }
 
-  private List<SnapshotSpace> read(String metadata, List<VolumeRow> thin) throws StorageSystemException {
-    var unique = unique(metadata);
-    var newer = newer(thin);
+  private List<SnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin) throws StorageSystemException {
+    var unique = readExclusiveBytes(metadata);
+    var successors = successors(thin);
     var spaces = new ArrayList<SnapshotSpace>();
-    var deltas = MOST_DELTAS;
+    var deltas = MAX_DELTAS;
     for (var snapshot : oldestFirst(thin)) {
-      var id = ThinDelta.id(snapshot);
-      var alone = unique.get(id);
-      var next = newer.get(snapshot.uuid());
-      if (alone != null) {
+      var id = ThinDeltaReader.thinId(snapshot);
+      var exclusive = unique.get(id);
+      var next = successors.get(snapshot.uuid());
+      if (exclusive != null) {
         var ending = Optional.<Long>empty();
         if (next != null && deltas-- > 0) {
-          ending = onlyInFirst(metadata, id, ThinDelta.id(next));
+          ending = onlyInFirst(metadata, id, ThinDeltaReader.thinId(next));
           // After one timeout, skip the rest.
           deltas = ending.isPresent() ? deltas : 0;
         }
-        spaces.add(new SnapshotSpace(snapshot.uuid(), alone, Math.max(alone, ending.orElse(0L))));
+        spaces.add(new SnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
       }
     }
     return spaces;
@@ -79,7 +79,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   /// once; volumes of inactive pools are omitted.
   ///
   /// @throws StorageSystemException if the metadata cannot be read or the operation is cancelled
-  public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, ProgressMonitor progress)
+  public Map<String, Long> exclusiveBytes(LvmHostState state, Set<String> uuids, ProgressMonitor progress)
       throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var group : state.report().groups()) {
@@ -88,7 +88,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
           .filter(row -> !row.isThin())
           .forEach(row -> bytes.put(row.uuid(), row.sizeBytes()));
       var byPool =
-          wanted.stream().filter(VolumeRow::isThin).collect(Collectors.groupingBy(VolumeRow::pool));
+          wanted.stream().filter(LogicalVolumeRow::isThin).collect(Collectors.groupingBy(LogicalVolumeRow::pool));
       for (var pool : group.volumes()) {
         var thin = byPool.get(pool.name());
         if (thin != null && pool.active()) {
@@ -97,71 +97,71 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
             throw new StorageSystemException.Cancelled("counting was stopped before " + pool.fullName());
           }
           bytes.putAll(
-              metadataSnapshots.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
+              metadataSnapshots.withSnapshot(state, pool, metadata -> exclusiveBytes(metadata, thin)));
         }
       }
     }
     return bytes;
   }
 
-  private Map<String, Long> exclusiveBytes(String metadata, List<VolumeRow> thin)
+  private Map<String, Long> exclusiveBytes(String metadata, List<LogicalVolumeRow> thin)
       throws StorageSystemException {
-    var unique = unique(metadata);
+    var unique = readExclusiveBytes(metadata);
     var bytes = new HashMap<String, Long>();
     for (var volume : thin) {
-      var alone = unique.get(ThinDelta.id(volume));
-      if (alone != null) {
-        bytes.put(volume.uuid(), alone);
+      var exclusive = unique.get(ThinDeltaReader.thinId(volume));
+      if (exclusive != null) {
+        bytes.put(volume.uuid(), exclusive);
       }
     }
     return bytes;
   }
 
   /// Whether it is a snapshot whose origin is known.
-  private static boolean hasKnownOrigin(VolumeRow volume) {
+  private static boolean hasKnownOrigin(LogicalVolumeRow volume) {
     return volume.isThinSnapshot() && !volume.originUuid().isEmpty();
   }
 
-  private static List<VolumeRow> oldestFirst(List<VolumeRow> thin) {
+  private static List<LogicalVolumeRow> oldestFirst(List<LogicalVolumeRow> thin) {
     return thin.stream()
         .filter(volume -> hasKnownOrigin(volume) && volume.createdAt() != null)
-        .sorted(Comparator.comparing(VolumeRow::createdAt).thenComparing(VolumeRow::uuid))
+        .sorted(Comparator.comparing(LogicalVolumeRow::createdAt).thenComparing(LogicalVolumeRow::uuid))
         .toList();
   }
 
   /// Each snapshot's successor: the next snapshot of the same origin, or finally the origin.
-  private static Map<String, VolumeRow> newer(List<VolumeRow> thin) {
-    var next = new HashMap<String, VolumeRow>();
+  private static Map<String, LogicalVolumeRow> successors(List<LogicalVolumeRow> thin) {
+    var next = new HashMap<String, LogicalVolumeRow>();
     thin.forEach(volume -> next.put(volume.uuid(), volume));
-    var newer = new HashMap<String, VolumeRow>();
+    var successors = new HashMap<String, LogicalVolumeRow>();
     for (var snapshot : oldestFirst(thin).reversed()) {
       var after = next.put(snapshot.originUuid(), snapshot);
       if (after != null) {
-        newer.put(snapshot.uuid(), after);
+        successors.put(snapshot.uuid(), after);
       }
     }
-    return newer;
+    return successors;
   }
 
   /// Bytes that are mapped by one device alone, by thin id.
-  private Map<Long, Long> unique(String metadata) throws StorageSystemException {
+  private Map<Long, Long> readExclusiveBytes(String metadata) throws StorageSystemException {
     var listed =
         host.expectSuccess(
             HostCommand.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
                 .withTimeout(DEADLINE));
     var unique = new HashMap<Long, Long>();
     for (var line : listed.lines().toList()) {
-      var words = SPACES.split(line.strip(), -1);
-      if (words.length == 2) {
-        unique.put(number(words[0], line), number(words[1], line));
+      var fields = SPACES.split(line.strip(), -1);
+      if (fields.length == 2) {
+        unique.put(number(fields[0], line), number(fields[1], line));
       }
     }
     return unique;
   }
 
-  private long number(String word, String line) throws StorageSystemException {
+  private long number(String field, String line) throws StorageSystemException {
     try {
-      return Long.parseLong(word);
+      return Long.parseLong(field);
     } catch (NumberFormatException e) {
       throw new StorageSystemException.CommandFailed(
           "unexpected thin_ls output on %s: '%s'".formatted(host.host(), line), e);
@@ -173,13 +173,13 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   private Optional<Long> onlyInFirst(String metadata, long first, long second)
       throws StorageSystemException {
     var command =
-        ThinDelta.command(metadata, first, second)
+        ThinDeltaReader.command(metadata, first, second)
             .withTimeout(DELTA_DEADLINE)
             .withOutputLimit(DELTA_LIMIT_BYTES);
     try {
       var result = host.run(command);
       return result.succeeded() && !result.truncated()
-          ? Optional.of(ThinDeltaParser.of(result.stdout()).bytes())
+          ? Optional.of(ThinDeltaParser.parse(result.stdout()).bytes())
           : Optional.empty();
     } catch (StorageSystemException.TimedOut tooLong) {
       // The exclusive bytes remain as a lower bound.

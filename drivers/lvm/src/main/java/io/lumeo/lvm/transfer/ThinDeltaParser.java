@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 final class ThinDeltaParser extends XmlTagChannel {
   /// Maximum number of extents. Beyond it the closest are merged, so the gaps are transferred too:
   /// slower, but correct.
-  static final int MOST_PARTS = 1 << 18;
+  static final int MAX_EXTENTS = 1 << 18;
 
   private static final Pattern BLOCK_SIZE =
       Pattern.compile("<superblock\\b[^>]*\\bdata_block_size=\"(\\d{1,9})\"");
@@ -28,7 +28,7 @@ final class ThinDeltaParser extends XmlTagChannel {
   private List<VolumeRange> written = new ArrayList<>();
   private long joinedGapBytes;
   private long blockBytes;
-  private boolean whole;
+  private boolean complete;
 
   /// @param commonBytes the size of the second device. Shared blocks beyond it count as written, as
   ///   they were never visible there: a shrunk volume keeps its blocks and shows them again when it
@@ -38,20 +38,20 @@ final class ThinDeltaParser extends XmlTagChannel {
   }
 
   /// Parses a whole output for two devices of one size.
-  static SnapshotDelta of(String text) throws StorageSystemException {
+  static SnapshotDelta parse(String text) throws StorageSystemException {
     var parser = new ThinDeltaParser(Long.MAX_VALUE);
-    text.chars().forEach(next -> parser.take((char) next));
+    text.chars().forEach(next -> parser.accept((char) next));
     return parser.delta();
   }
 
   @Override
-  void read(String one) {
-    var size = BLOCK_SIZE.matcher(one);
-    var run = RUN.matcher(one);
+  void onTag(String tag) {
+    var size = BLOCK_SIZE.matcher(tag);
+    var run = RUN.matcher(tag);
     if (size.lookingAt()) {
       blockBytes = Long.parseLong(size.group(1)) * UnitFormat.SECTOR_BYTES;
-    } else if (one.equals("</superblock>")) {
-      whole = blockBytes > 0;
+    } else if (tag.equals("</superblock>")) {
+      complete = blockBytes > 0;
     } else if (blockBytes > 0 && run.lookingAt()) {
       add(
           run.group(1),
@@ -76,7 +76,7 @@ final class ThinDeltaParser extends XmlTagChannel {
 
   private void addWritten(VolumeRange next) {
     join(written, next);
-    while (written.size() > MOST_PARTS) {
+    while (written.size() > MAX_EXTENTS) {
       joinedGapBytes = Math.max(blockBytes, 2 * joinedGapBytes);
       var joined = new ArrayList<VolumeRange>();
       written.forEach(part -> join(joined, part));
@@ -97,7 +97,7 @@ final class ThinDeltaParser extends XmlTagChannel {
   ///
   /// @throws StorageSystemException.CommandFailed if the output is unrecognized or incomplete
   SnapshotDelta delta() throws StorageSystemException {
-    if (!whole) {
+    if (!complete) {
       throw new StorageSystemException.CommandFailed(
           "incomplete thin_delta output; check that thin-provisioning-tools is version 0.9"
               + " or newer");

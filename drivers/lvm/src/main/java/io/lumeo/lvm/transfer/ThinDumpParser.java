@@ -12,7 +12,7 @@ import java.util.List;
 /// with the current time (`__snapshotted_since` in `dm-thin-metadata.c`), even if no other device
 /// shares the old block any more. An inherited mapping therefore still has its original content.
 ///
-/// Mappings outside the `<device>` element, and ranges beyond [ThinDeltaParser#MOST_PARTS], are
+/// Mappings outside the `<device>` element, and ranges beyond [ThinDeltaParser#MAX_EXTENTS], are
 /// omitted; the caller then verifies more data.
 final class ThinDumpParser extends XmlTagChannel {
   private final List<VolumeRange> inherited = new ArrayList<>();
@@ -20,7 +20,7 @@ final class ThinDumpParser extends XmlTagChannel {
   private long creationTime;
 
   @Override
-  void read(String tag) {
+  void onTag(String tag) {
     if (tag.startsWith("<superblock ")) {
       blockBytes = attribute(tag, "data_block_size") * UnitFormat.SECTOR_BYTES;
     } else if (tag.startsWith("<device ")) {
@@ -43,7 +43,7 @@ final class ThinDumpParser extends XmlTagChannel {
     if (!inherited.isEmpty() && inherited.getLast().end() == begin) {
       begin = inherited.removeLast().offset();
     }
-    if (inherited.size() < ThinDeltaParser.MOST_PARTS) {
+    if (inherited.size() < ThinDeltaParser.MAX_EXTENTS) {
       inherited.add(new VolumeRange(begin, end - begin));
     }
   }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.lvm.inventory.LvmReader;
+import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Transcript;
@@ -47,22 +47,22 @@ class LvmInventoryIT {
   }
 
   @Test
-  void itIsWhatItIsToDebian12() throws Exception {
+  void readsDebian12() throws Exception {
     readAndCheck(guest.commands(), "debian12.transcript");
   }
 
   @Test
-  void itIsTheSameToDebian13() throws Exception {
+  void readsDebian13() throws Exception {
     readAndCheck(guest.commands(LvmTools.ofDebian13()), "debian13.transcript");
   }
 
   private static void readAndCheck(CommandRunner host, String recording) throws Exception {
     var transcript = new Transcript();
     var commands = transcript.recording(host);
-    var reader = new LvmReader(commands, InstantSource.fixed(Instant.EPOCH));
+    var reader = new LvmStateReader(commands, InstantSource.fixed(Instant.EPOCH));
     var state = reader.readInDetail();
     ExampleHost.check(state);
-    ExampleHost.checkSamples(state, new LvmReader(commands, InstantSource.system()).usage(state));
+    ExampleHost.checkSamples(state, new LvmStateReader(commands, InstantSource.system()).usage(state));
     assertThat(reader.version().isAtLeast(2, 3, 16)).isTrue();
     if (System.getProperty("rewrite", "").equals("true")) {
       transcript.write(Transcript.fileOfLvmHost(recording));
@@ -70,8 +70,8 @@ class LvmInventoryIT {
   }
 
   @Test
-  void contentsAreLookedForOnlyWhereTheyAreWanted() throws StorageSystemException {
-    var reader = new LvmReader(guest.commands(), InstantSource.system());
+  void probesOnlyRequestedVolumes() throws StorageSystemException {
+    var reader = new LvmStateReader(guest.commands(), InstantSource.system());
     var all = reader.read(Set.of());
     assertThat(all.contents()).isEmpty();
     var one =
@@ -84,7 +84,7 @@ class LvmInventoryIT {
   }
 
   @Test
-  void bothComplainInTheSameWords() throws Exception {
+  void bothVersionsPrintTheSameErrors() throws Exception {
     for (var host : List.of(guest.commands(), guest.commands(LvmTools.ofDebian13()))) {
       expectComplaint(
           host, LvmError.NO_SPACE_FOR_NEW, "lvcreate", "-l", "9999", "-n", "no", "main");
@@ -93,8 +93,8 @@ class LvmInventoryIT {
       expectComplaint(host, LvmError.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
       expectComplaint(host, LvmError.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
       expectComplaint(host, LvmError.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
-      expectComplaint(host, LvmError.GONE, "lvremove", "main/none");
-      expectComplaint(host, LvmError.GONE, "lvchange", "-ay", "none/none");
+      expectComplaint(host, LvmError.NOT_FOUND, "lvremove", "main/none");
+      expectComplaint(host, LvmError.NOT_FOUND, "lvchange", "-ay", "none/none");
       expectComplaint(host, LvmError.IN_USE, "lvremove", "-y", "main/files");
       expectComplaint(host, LvmError.UNEXPECTED_PROMPT, "lvremove", "wide/striped");
     }
@@ -117,7 +117,7 @@ class LvmInventoryIT {
             "guest",
             guest.commands(),
             directory.resolve("state"),
-            DriverRules.defaults(),
+            LvmDriverConfig.defaults(),
             InstantSource.system(),
             new Random());
     var across = guest.shell("lvs --noheadings -o lv_uuid half/across").stdout().strip();
@@ -128,7 +128,7 @@ class LvmInventoryIT {
 
   @Test
   void aDeviceThatIsNotLvmsIsProbed() throws StorageSystemException {
-    var reader = new LvmReader(guest.commands(), InstantSource.system());
+    var reader = new LvmStateReader(guest.commands(), InstantSource.system());
     assertThat(reader.probe("/dev/ubdf").type()).isEqualTo("LVM2_member");
     assertThat(reader.probe("/dev/ubde").type()).isEmpty();
     assertThatThrownBy(() -> reader.probe("/dev/none"))

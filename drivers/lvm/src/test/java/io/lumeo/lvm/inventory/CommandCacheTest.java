@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +22,7 @@ class CommandCacheTest {
 
   private final CommandCache answers =
       new CommandCache(
-          new HostCommands(
+          new HostCommandRunner(
               new CommandRunner() {
                 @Override
                 public String host() {
@@ -43,26 +43,26 @@ class CommandCacheTest {
   }
 
   @Test
-  void anAnswerIsBelievedForFiveMinutes() throws StorageSystemException {
+  void cachesAResultForFiveMinutes() throws StorageSystemException {
     assertThat(ask()).isEqualTo("answer 1");
     now = now.plusSeconds(299);
     assertThat(ask()).isEqualTo("answer 1");
     now = now.plusSeconds(1);
     assertThat(ask()).isEqualTo("answer 2");
-    answers.forget();
+    answers.invalidate();
     assertThat(ask()).isEqualTo("answer 3");
   }
 
   @Test
-  void whatWasAskedBeforeItWasForgottenIsNotBelieved() throws StorageSystemException {
-    meanwhile = answers::forget;
+  void discardsAResultStartedBeforeInvalidation() throws StorageSystemException {
+    meanwhile = answers::invalidate;
     assertThat(ask()).isEqualTo("answer 1");
     meanwhile = () -> {};
     assertThat(ask()).isEqualTo("answer 2");
   }
 
   @Test
-  void aFailureIsNoAnswerForTheNext() throws StorageSystemException {
+  void doesNotCacheFailures() throws StorageSystemException {
     exit = 5;
     assertThat(ask()).isEqualTo("answer 1");
     exit = 0;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.ExampleHost;
-import io.lumeo.lvm.report.VolumeAttributes;
+import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.SeededTest;
@@ -31,14 +31,14 @@ class RecordedHostTest {
     var host = Transcript.ofLvmHost(recording).replay();
     var state = read(Transcript.ofLvmHost(recording));
     ExampleHost.check(state);
-    ExampleHost.checkSamples(state, new LvmReader(host, InstantSource.system()).usage(state));
+    ExampleHost.checkSamples(state, new LvmStateReader(host, InstantSource.system()).usage(state));
     assertThat(state.takenAt()).isEqualTo(NOW);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageSystemException {
-    assertThat(VolumeAttributes.mismatches(read(Transcript.ofLvmHost(recording)).report()))
+    assertThat(LogicalVolumeAttributes.mismatches(read(Transcript.ofLvmHost(recording)).report()))
         .isEmpty();
   }
 
@@ -56,7 +56,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void theKernelsSilenceIsAWarningToo(String recording) throws StorageSystemException {
+  void missingKernelStatusIsAWarning(String recording) throws StorageSystemException {
     var state =
         read(
             Transcript.ofLvmHost(recording)
@@ -65,16 +65,16 @@ class RecordedHostTest {
                     _ -> new CommandResult(1, "", "no kernel", Duration.ZERO, false)));
     assertThat(state.status()).isEmpty();
     assertThat(state.warnings()).anyMatch(line -> line.contains("no kernel"));
-    var pool = InventoryMapping.of("x", state).pool("pool").orElseThrow();
+    var pool = LvmInventoryMapper.of("x", state).pool("pool").orElseThrow();
     assertThat(pool.data().ratio()).as("from LVM's percentage").isBetween(0.1, 0.9);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void anLvmThatDoesNotSayItsVersionIsNoLvm(String recording) {
+  void failsIfLvmPrintsNoVersion(String recording) {
     var host =
         Transcript.ofLvmHost(recording).with("lvm version", old -> says("hello", old)).replay();
-    assertThatThrownBy(() -> new LvmReader(host, InstantSource.fixed(NOW)).version())
+    assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).version())
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("version");
   }
@@ -86,18 +86,18 @@ class RecordedHostTest {
     "5, '{\"report\": []}', /run/lock/lvm/P_global:aux: open failed: Permission denied",
     "5, '', /run/lock/lvm/P_global:aux: open failed: Permission denied"
   })
-  void aHostThatTellsNothingToOthersThanRootIsNotTakenForAnEmptyOne(
+  void permissionDeniedIsNotAnEmptyHost(
       int exit, String report, String complaint) {
     var host =
         ScriptedCommands.answering(
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
-    assertThatThrownBy(() -> new LvmReader(host, InstantSource.fixed(NOW)).report())
+    assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).report())
         .isInstanceOf(StorageSystemException.Denied.class)
         .hasMessageContaining("requires root privileges");
   }
 
   @Test
-  void aMessageInsideTheReportMakesLvmBeAskedOnceMoreToBeQuiet() throws Exception {
+  void retriesACorruptedReportInQuietMode() throws Exception {
     var transcript = Transcript.ofLvmHost("debian12.transcript");
     var good = transcript.output("lvm fullreport");
     var asked = new ArrayList<Boolean>();
@@ -108,7 +108,7 @@ class RecordedHostTest {
           return ScriptedCommands.success(
               quiet ? good : good.replaceFirst("\"vg\"", "  a thin pool is nearly full\n\"vg\""));
         });
-    var reader = new LvmReader(host, InstantSource.fixed(NOW));
+    var reader = new LvmStateReader(host, InstantSource.fixed(NOW));
     assertThat(reader.report().groups()).hasSize(3);
     assertThat(asked).containsExactly(false, true);
   }
@@ -116,14 +116,14 @@ class RecordedHostTest {
   @Test
   void aReportThatStaysUnreadableIsAFailure() {
     var reader =
-        new LvmReader(
+        new LvmStateReader(
             ScriptedCommands.answering(_ -> ScriptedCommands.success("{\"report\": oops")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(reader::report)
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("scripted");
     var failing =
-        new LvmReader(
+        new LvmStateReader(
             ScriptedCommands.answering(_ -> ScriptedCommands.failure(5, "no locks")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(failing::report).hasMessageContaining("no locks");
@@ -141,9 +141,9 @@ class RecordedHostTest {
                       .orElse(ScriptedCommands.failure(2, "never asked when all was well")))
               .unreliable(random, 0.08);
       try {
-        var state = new LvmReader(host, InstantSource.fixed(NOW)).read();
-        InventoryMapping.of("host", state);
-        new LvmReader(host, InstantSource.system()).usage(state);
+        var state = new LvmStateReader(host, InstantSource.fixed(NOW)).read();
+        LvmInventoryMapper.of("host", state);
+        new LvmStateReader(host, InstantSource.system()).usage(state);
       } catch (StorageSystemException expected) {
         assertThat(host.happened()).as(expected.getMessage()).isNotEmpty();
       } finally {
@@ -157,7 +157,7 @@ class RecordedHostTest {
     return new CommandResult(old.exitCode(), stdout, old.stderr(), old.duration(), false);
   }
 
-  private static HostState read(Transcript transcript) throws StorageSystemException {
-    return new LvmReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
+  private static LvmHostState read(Transcript transcript) throws StorageSystemException {
+    return new LvmStateReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
   }
 }

@@ -10,16 +10,16 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.common.json.InvalidJsonException;
-import io.lumeo.lvm.HostCommands;
-import io.lumeo.lvm.health.FileSystemSpan;
-import io.lumeo.lvm.health.FileSystemSpan.Query;
-import io.lumeo.lvm.inventory.LvmSettings.Extension;
-import io.lumeo.lvm.report.GroupRow;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.health.FileSystemSizeReader;
+import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
+import io.lumeo.lvm.inventory.LvmSettings.AutoExtendSettings;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmVersion;
-import io.lumeo.lvm.report.Row;
-import io.lumeo.lvm.report.SegmentRow;
-import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.lvm.report.LvmReportRow;
+import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
@@ -54,9 +54,9 @@ class ToolOutputTest {
             """);
     assertThat(table.of("8:1", List.of()))
         .containsExactly(
-            new Mount("/", "/dev/sda1", "8:1", "ext4", List.of("rw", "relatime"), 100L, 200L));
+            new MountEntry("/", "/dev/sda1", "8:1", "ext4", List.of("rw", "relatime"), 100L, 200L));
     assertThat(table.of("254:3", List.of("/dev/vg/b", "/dev/mapper/vg-b")))
-        .extracting(Mount::target)
+        .extracting(MountEntry::target)
         .containsExactly("/b", "/srv/long");
     assertThat(table.of("254:3", List.of("/dev/mapper/vg-b")).getLast().readOnly()).isTrue();
     assertThat(table.of("1:1", List.of("/dev/none"))).isEmpty();
@@ -64,7 +64,7 @@ class ToolOutputTest {
 
   /// XFS is grown by mount point, which must not be shadowed by another mount.
   @Test
-  void aPlaceThatWasMountedOverLeadsElsewhere() throws InvalidJsonException {
+  void shadowedMountsComeLast() throws InvalidJsonException {
     var table =
         MountTable.parse(
             """
@@ -74,13 +74,13 @@ class ToolOutputTest {
               {"target":"/a", "source":"/dev/vg/b", "maj:min":"254:2", "fstype":"xfs", "options":"rw"}]}
             """);
     assertThat(table.of("254:1", List.of()))
-        .extracting(Mount::target)
+        .extracting(MountEntry::target)
         .containsExactly("/longer", "/a");
-    assertThat(table.of("254:2", List.of())).extracting(Mount::target).containsExactly("/a");
+    assertThat(table.of("254:2", List.of())).extracting(MountEntry::target).containsExactly("/a");
   }
 
   @Test
-  void noMountAtAllIsNoFailureAndNoJsonIs() throws StorageSystemException {
+  void acceptsNoMountsButRejectsInvalidJson() throws StorageSystemException {
     assertThat(MountTable.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
     assertThatThrownBy(() -> MountTable.read(host(_ -> success("mounted?"))))
         .isInstanceOf(StorageSystemException.CommandFailed.class)
@@ -90,7 +90,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void blkidsWordsAreReadForEachDevice() {
+  void parsesBlkidOutputPerDevice() {
     var found =
         BlockProbe.parse(
             """
@@ -109,30 +109,30 @@ class ToolOutputTest {
         .returns("ext4", BlockProbe::type)
         .returns("filesystem", BlockProbe::usage)
         .returns("1-2", BlockProbe::uuid)
-        .returns(4_096_000L, probe -> probe.spannedBytes().orElseThrow());
+        .returns(4_096_000L, probe -> probe.fileSystemBytes().orElseThrow());
     assertThat(found.get("/dev/vg/a").values()).containsEntry("LABEL", "it's");
     assertThat(found.get("/dev/vg/b"))
         .returns("gpt", BlockProbe::type)
         .returns("partitiontable", BlockProbe::usage)
-        .returns(true, probe -> probe.spannedBytes().isEmpty());
+        .returns(true, probe -> probe.fileSystemBytes().isEmpty());
   }
 
   @Test
-  void blkidIsAskedAgainAfterADeviceOnWhichItStopped() throws StorageSystemException {
+  void rerunsBlkidAfterItStops() throws StorageSystemException {
     var types = Map.of("/dev/a", "ext4", "/dev/c", "xfs", "/dev/e", "swap");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/bad", "/dev/e");
     var warnings = new ArrayList<String>();
-    var found = BlockProbe.all(host(command -> blkid(command, types)), devices, warnings);
+    var found = BlockProbe.probeAll(host(command -> blkid(command, types)), devices, warnings);
     assertThat(found)
         .containsOnlyKeys("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/e");
-    assertThat(found.get("/dev/b")).isEqualTo(BlockProbe.NOTHING);
+    assertThat(found.get("/dev/b")).isEqualTo(BlockProbe.EMPTY);
     assertThat(found.get("/dev/two").ambivalent()).isTrue();
     assertThat(found.get("/dev/e").type()).isEqualTo("swap");
     assertThat(warnings).singleElement().asString().contains("/dev/bad");
   }
 
   @Test
-  void aZfsPoolIsLookedForWhereThereIsNothingElse() throws StorageSystemException {
+  void probesZfsOnlyAsAFallback() throws StorageSystemException {
     var types = Map.of("/dev/a", "ext4", "/dev/b", "zfs_member", "/dev/c", "xfs");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty", "/dev/bad");
     var asked = new ArrayList<HostCommand>();
@@ -142,17 +142,17 @@ class ToolOutputTest {
           asked.add(command);
           return blkid(command, types);
         });
-    var found = BlockProbe.quickly(host, devices, warnings);
+    var found = BlockProbe.probeAllFast(host, devices, warnings);
     assertThat(found)
         .containsOnlyKeys("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty")
-        .containsEntry("/dev/empty", BlockProbe.NOTHING);
+        .containsEntry("/dev/empty", BlockProbe.EMPTY);
     assertThat(found.get("/dev/a").type()).isEqualTo("ext4");
     assertThat(found.get("/dev/b").type()).isEqualTo("zfs_member");
     assertThat(found.get("/dev/two").ambivalent()).isTrue();
     assertThat(warnings).singleElement().asString().contains("/dev/bad");
 
     asked.clear();
-    assertThat(BlockProbe.quickly(host, List.of("/dev/a", "/dev/c"), warnings)).hasSize(2);
+    assertThat(BlockProbe.probeAllFast(host, List.of("/dev/a", "/dev/c"), warnings)).hasSize(2);
     assertThat(asked).as("nothing is read for it where something is").hasSize(1);
   }
 
@@ -196,7 +196,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void fileSystemsSayHowFarTheyReach() throws StorageSystemException {
+  void readsFileSystemSizes() throws StorageSystemException {
     assertThat(
             span(
                 host(_ -> success("Block count:              5120\nBlock size:   4096\n")),
@@ -219,17 +219,17 @@ class ToolOutputTest {
     assertThat(span(without, "ext4", "/dev/a")).isEmpty();
   }
 
-  private static Optional<Long> span(HostCommands host, String type, String place)
+  private static Optional<Long> span(HostCommandRunner host, String type, String place)
       throws StorageSystemException {
-    var question = new Query(type, place, place.startsWith("/mnt"));
-    return Optional.ofNullable(FileSystemSpan.ask(host, List.of(question)).get(question));
+    var question = new SizeQuery(type, place, place.startsWith("/mnt"));
+    return Optional.ofNullable(FileSystemSizeReader.read(host, List.of(question)).get(question));
   }
 
   @Test
-  void manyFileSystemsAreAskedByFewCommands() throws StorageSystemException {
-    var a = new Query("ext4", "/dev/a", false);
-    var b = new Query("ext3", "/dev/b", false);
-    var mounted = new Query("xfs", "/mnt/c", true);
+  void batchesSizeQueries() throws StorageSystemException {
+    var a = new SizeQuery("ext4", "/dev/a", false);
+    var b = new SizeQuery("ext3", "/dev/b", false);
+    var mounted = new SizeQuery("xfs", "/mnt/c", true);
     var asked = new ArrayList<String>();
     var host =
         host(command -> {
@@ -239,7 +239,7 @@ class ToolOutputTest {
             default -> success("data     =      bsize=4096   blocks=30, imaxpct=25\n");
           };
         });
-    assertThat(FileSystemSpan.ask(host, List.of(a, mounted, b)))
+    assertThat(FileSystemSizeReader.read(host, List.of(a, mounted, b)))
         .containsOnly(entry(a, 40960L), entry(b, 81920L), entry(mounted, 122880L));
     assertThat(asked)
         .containsExactlyInAnyOrder(
@@ -248,15 +248,15 @@ class ToolOutputTest {
   }
 
   @Test
-  void whatIsNotAnsweredTogetherIsAskedAlone() throws StorageSystemException {
-    var a = new Query("ext4", "/dev/a", false);
-    var b = new Query("ext4", "/dev/b", false);
+  void retriesMissingResultsIndividually() throws StorageSystemException {
+    var a = new SizeQuery("ext4", "/dev/a", false);
+    var b = new SizeQuery("ext4", "/dev/b", false);
     var halfAnAnswer =
         host(command ->
             command.program().equals("find")
                 ? new CommandResult(1, dump("/dev/a", 10) + "/dev/b\n", "", Duration.ZERO, false)
                 : success(dump("", 20)));
-    assertThat(FileSystemSpan.ask(halfAnAnswer, List.of(a, b)))
+    assertThat(FileSystemSizeReader.read(halfAnAnswer, List.of(a, b)))
         .containsOnly(entry(a, 40960L), entry(b, 81920L));
     var withoutFind =
         host(command -> {
@@ -265,21 +265,21 @@ class ToolOutputTest {
           }
           return success(dump("", 20));
         });
-    assertThat(FileSystemSpan.ask(withoutFind, List.of(a, b)))
+    assertThat(FileSystemSizeReader.read(withoutFind, List.of(a, b)))
         .containsOnly(entry(a, 81920L), entry(b, 81920L));
   }
 
   @Test
   void aLabelThatLooksLikeAnotherDeviceIsNotBelieved() throws StorageSystemException {
-    var a = new Query("ext4", "/dev/a", false);
-    var b = new Query("ext4", "/dev/b", false);
+    var a = new SizeQuery("ext4", "/dev/a", false);
+    var b = new SizeQuery("ext4", "/dev/b", false);
     var forged = "/dev/a\nFilesystem volume name:   x\n" + dump("/dev/b", 1) + dump("", 10);
     var host =
         host(command ->
             command.program().equals("find")
                 ? success(forged + dump("/dev/b", 20))
                 : success(dump("", command.arguments().getLast().equals("/dev/a") ? 10 : 20)));
-    assertThat(FileSystemSpan.ask(host, List.of(a, b)))
+    assertThat(FileSystemSizeReader.read(host, List.of(a, b)))
         .containsOnly(entry(a, 40960L), entry(b, 81920L));
   }
 
@@ -294,18 +294,18 @@ class ToolOutputTest {
     var asked = new ArrayList<String>();
     var time = new AtomicReference<>(Instant.EPOCH);
     var answers = new CommandCache(host(command -> settings(command, asked)), time::get);
-    var reader = new SettingsReader(answers);
+    var reader = new LvmSettingsReader(answers);
     var report = report("fast", "gone");
     var settings = reader.read(report, true);
-    assertThat(settings.thinPools()).isEqualTo(new Extension(80, 30));
-    assertThat(settings.snapshots().on()).isFalse();
+    assertThat(settings.thinPools()).isEqualTo(new AutoExtendSettings(80, 30));
+    assertThat(settings.snapshots().isEnabled()).isFalse();
     assertThat(settings.monitoring()).isFalse();
     assertThat(settings.monitorAlive()).isTrue();
     assertThat(settings.systemId()).isEqualTo("here");
     assertThat(settings.profileDirectory()).isEqualTo("/etc/lvm/profile");
     assertThat(settings.profiles())
-        .containsEntry("fast", new Extension(70, 20))
-        .containsEntry("gone", Extension.OFF);
+        .containsEntry("fast", new AutoExtendSettings(70, 20))
+        .containsEntry("gone", AutoExtendSettings.OFF);
 
     // Queried again only after expiry, or before a decision that depends on them.
     assertThat(asked).hasSize(6);
@@ -314,32 +314,32 @@ class ToolOutputTest {
     time.set(Instant.EPOCH.plus(CommandCache.TIME_TO_LIVE));
     reader.read(report, false);
     assertThat(asked).as("nobody watches the pools").hasSize(12);
-    answers.forget();
+    answers.invalidate();
     reader.read(report, false);
     assertThat(asked).hasSize(16);
   }
 
   @Test
-  void whoWatchesAPoolRunsAndNobodyAsks() throws StorageSystemException {
+  void aMonitoredPoolImpliesDmeventdRuns() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
-    var watched = new SegmentRow(new Row(Map.of("seg_monitor", "monitored")));
-    var pool = new VolumeRow(new Row(Map.of("lv_layout", "thin,pool")), List.of(watched));
-    var group = new GroupRow(new Row(Map.of()));
+    var watched = new LvmSegmentRow(new LvmReportRow(Map.of("seg_monitor", "monitored")));
+    var pool = new LogicalVolumeRow(new LvmReportRow(Map.of("lv_layout", "thin,pool")), List.of(watched));
+    var group = new VolumeGroupRow(new LvmReportRow(Map.of()));
     var report =
         new LvmReport(
-            List.of(new LvmReport.Group(group, List.of(), List.of(pool))), List.of(), List.of());
-    assertThat(new SettingsReader(answers).read(report, true).monitorAlive()).isTrue();
+            List.of(new LvmReport.VolumeGroup(group, List.of(), List.of(pool))), List.of(), List.of());
+    assertThat(new LvmSettingsReader(answers).read(report, true).monitorAlive()).isTrue();
     assertThat(asked).containsExactly("lvm");
   }
 
   @Test
-  void whereThereIsNoThinPoolNobodyAsksHowTheyAreExtended() throws StorageSystemException {
+  void skipsSettingsWithoutThinPools() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var settings =
-        new SettingsReader(answers).read(new LvmReport(List.of(), List.of(), List.of()), false);
-    assertThat(settings.thinPools()).isEqualTo(Extension.OFF);
+        new LvmSettingsReader(answers).read(new LvmReport(List.of(), List.of(), List.of()), false);
+    assertThat(settings.thinPools()).isEqualTo(AutoExtendSettings.OFF);
     assertThat(asked).isEmpty();
   }
 
@@ -347,12 +347,12 @@ class ToolOutputTest {
     var pools =
         Stream.of(profiles)
             .map(profile ->
-                new VolumeRow(
-                    new Row(Map.of("lv_layout", "thin,pool", "lv_profile", profile)), List.of()))
+                new LogicalVolumeRow(
+                    new LvmReportRow(Map.of("lv_layout", "thin,pool", "lv_profile", profile)), List.of()))
             .toList();
-    var group = new GroupRow(new Row(Map.of("vg_systemid", "here")));
+    var group = new VolumeGroupRow(new LvmReportRow(Map.of("vg_systemid", "here")));
     return new LvmReport(
-        List.of(new LvmReport.Group(group, List.of(), pools)), List.of(), List.of());
+        List.of(new LvmReport.VolumeGroup(group, List.of(), pools)), List.of(), List.of());
   }
 
   private static CommandResult settings(HostCommand command, List<String> asked) throws HostCommandException {
@@ -394,7 +394,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void failuresOfCommandsAreThoseOfStorage() {
+  void mapsCommandErrorsToStorageExceptions() {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessage("lvs on scripted exited with status 5: last");
@@ -417,19 +417,19 @@ class ToolOutputTest {
   }
 
   @Test
-  void anAnswerThatIsCutIsNone() {
+  void rejectsTruncatedOutput() {
     var cut = host(_ -> new CommandResult(0, "x", "", Duration.ZERO, true));
     assertThatThrownBy(() -> cut.expectSuccess(HostCommand.of("dmsetup", "status")))
         .hasMessageContaining("more than");
   }
 
-  private static HostCommands throwing(HostCommandException failure) {
+  private static HostCommandRunner throwing(HostCommandException failure) {
     return host(_ -> {
       throw failure;
     });
   }
 
-  private static HostCommands host(ScriptedCommands.Script script) {
-    return new HostCommands(ScriptedCommands.answering(script));
+  private static HostCommandRunner host(ScriptedCommands.Script script) {
+    return new HostCommandRunner(ScriptedCommands.answering(script));
   }
 }

@@ -32,40 +32,40 @@ class JournalTest {
   private static final Change CHANGE =
       new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
 
-  private static final List<Condition> CONDITIONS = RecordSamples.of(Condition.class);
+  private static final List<StepCondition> CONDITIONS = RecordSamples.of(StepCondition.class);
 
   @Test
-  void everyConditionHasWords() {
-    assertThat(CONDITIONS).allSatisfy(c -> assertThat(c.words()).isNotBlank());
+  void everyConditionHasADescription() {
+    assertThat(CONDITIONS).allSatisfy(c -> assertThat(c.description()).isNotBlank());
   }
 
   @Test
-  void whatIsWrittenIsReadAgainAsItWas() throws StorageSystemException {
-    var journal = new PlanJournal<>(directory, Step.class);
-    var written = new ArrayList<PlanJournalEntry<Step>>();
+  void entriesRoundTrip() throws StorageSystemException {
+    var journal = new PlanJournal<>(directory, LvmStep.class);
+    var written = new ArrayList<PlanJournalEntry<LvmStep>>();
     for (int i = 0; i < 3; i++) {
       var entry = entry(i).withState(0, PlanJournalEntry.StepState.DONE).withState(1, PlanJournalEntry.StepState.BEGUN);
       journal.write(entry);
       written.add(entry);
     }
     for (var entry : written) {
-      assertThat(new PlanJournal<>(directory, Step.class).loadForResume(entry.id())).contains(entry);
+      assertThat(new PlanJournal<>(directory, LvmStep.class).loadForResume(entry.id())).contains(entry);
     }
     assertThat(written.getFirst().toUnfinishedPlan().stepsDone()).isEqualTo(1);
   }
 
-  private static PlanJournalEntry<Step> entry(int number) {
-    var steps = new ArrayList<Step>();
+  private static PlanJournalEntry<LvmStep> entry(int number) {
+    var steps = new ArrayList<LvmStep>();
     for (var condition : CONDITIONS) {
       steps.add(
-          Step.of("do \"it\"", List.of("lvm", "x\ny"), condition)
-              .reading("input\n")
-              .undoneBy(List.of("lvm", "back"))
-              .requiring(condition, condition)
-              .acceptingExits(0, 1)
-              .within(Duration.ofSeconds(3)));
+          LvmStep.of("do \"it\"", List.of("lvm", "x\ny"), condition)
+              .withInput("input\n")
+              .withUndo(List.of("lvm", "back"))
+              .withPreconditions(condition, condition)
+              .withSuccessCodes(0, 1)
+              .withTimeout(Duration.ofSeconds(3)));
     }
-    steps.add(Step.harmless("look", List.of("true")));
+    steps.add(LvmStep.harmless("look", List.of("true")));
     var plan =
         new Plan(
             PlanId.generate(NOW.plusSeconds(number), new Random(number)).text(),
@@ -74,7 +74,7 @@ class JournalTest {
             "g",
             12,
             List.of("p"),
-            steps.stream().map(Step::shown).toList(),
+            steps.stream().map(LvmStep::toPlanStep).toList(),
             List.of("e"),
             List.of("n"));
     return PlanJournalEntry.begin(new ExecutablePlan<>(plan, TAGS, steps), NOW);

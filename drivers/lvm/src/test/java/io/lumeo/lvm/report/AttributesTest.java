@@ -62,8 +62,8 @@ class AttributesTest {
 
   @Test
   void theAllocationPolicyIsItsOwnOrItsGroups() {
-    var normal = GroupAttributes.parse("wz--n-");
-    var contiguous = GroupAttributes.parse("wz--c-");
+    var normal = VolumeGroupAttributes.parse("wz--n-");
+    var contiguous = VolumeGroupAttributes.parse("wz--c-");
     assertThat(of("VRCmaotz-k").isContiguous(normal)).as("locked").isTrue();
     assertThat(of("-wc-a-----").isContiguous(normal)).isTrue();
     assertThat(of("-wi-a-----").isContiguous(contiguous)).isTrue();
@@ -79,19 +79,19 @@ class AttributesTest {
 
   @Test
   void theLettersOfAGroupAreRead() {
-    var plain = GroupAttributes.parse("wz--n-");
-    assertThat(plain.writeable()).isTrue();
+    var plain = VolumeGroupAttributes.parse("wz--n-");
+    assertThat(plain.writable()).isTrue();
     assertThat(plain.exported() || plain.partial() || plain.clustered() || plain.shared())
         .isFalse();
 
-    var odd = GroupAttributes.parse("r-xpas");
-    assertThat(odd.writeable()).isFalse();
+    var odd = VolumeGroupAttributes.parse("r-xpas");
+    assertThat(odd.writable()).isFalse();
     assertThat(odd.exported() && odd.partial() && odd.shared()).isTrue();
-    assertThat(GroupAttributes.parse("wz--nc").clustered()).isTrue();
-    assertThat(GroupAttributes.parse("wz--n-P")).isEqualTo(plain);
+    assertThat(VolumeGroupAttributes.parse("wz--nc").clustered()).isTrue();
+    assertThat(VolumeGroupAttributes.parse("wz--n-P")).isEqualTo(plain);
   }
 
-  private static VolumeAttributes of(String letters) {
-    return new VolumeAttributes(new AttributeString(letters));
+  private static LogicalVolumeAttributes of(String letters) {
+    return new LogicalVolumeAttributes(new AttributeString(letters));
   }
 }

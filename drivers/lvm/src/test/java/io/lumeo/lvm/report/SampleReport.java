@@ -1,9 +1,9 @@
 package io.lumeo.lvm.report;
 
-import io.lumeo.lvm.execution.LvmBackups;
-import io.lumeo.lvm.health.Checkup;
-import io.lumeo.lvm.health.DeviceStack;
-import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.execution.LvmBackupStatus;
+import io.lumeo.lvm.health.LvmHealthCheck;
+import io.lumeo.lvm.health.DeviceFaultDetector;
+import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmSettings;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -16,13 +16,13 @@ import java.util.Map;
 /// pool (uuid `P`), so that the doctor's tests can run the LVM checks. Initially healthy.
 public final class SampleReport {
   private final Map<String, Map<String, String>> fields = new HashMap<>();
-  private final Map<String, HostState.Content> contents = new HashMap<>();
-  private final List<DeviceRow> devices = new ArrayList<>();
-  private final List<DeviceStack.Fault> faults = new ArrayList<>();
+  private final Map<String, LvmHostState.VolumeContent> contents = new HashMap<>();
+  private final List<PhysicalVolumeRow> devices = new ArrayList<>();
+  private final List<DeviceFaultDetector.DeviceFault> faults = new ArrayList<>();
   private final Map<String, String> ambiguousAtBoot = new HashMap<>();
   private String poolStatus = "4 1/2 3/4 - rw";
   private LvmSettings settings;
-  private LvmBackups backups;
+  private LvmBackupStatus backups;
 
   public SampleReport() {
     watching(true, true, 70);
@@ -47,7 +47,7 @@ public final class SampleReport {
   public void content(String uuid, Long sizeBytes, boolean mountedReadOnly, boolean ambivalent) {
     contents.put(
         uuid,
-        new HostState.Content(
+        new LvmHostState.VolumeContent(
             "ext4",
             "filesystem",
             "fs",
@@ -61,22 +61,22 @@ public final class SampleReport {
   }
 
   public void watching(boolean monitoring, boolean daemonRuns, int snapshotThreshold) {
-    var snapshots = new LvmSettings.Extension(snapshotThreshold, 20);
+    var snapshots = new LvmSettings.AutoExtendSettings(snapshotThreshold, 20);
     settings =
         new LvmSettings(
-            LvmSettings.Extension.OFF, snapshots, monitoring, daemonRuns, Map.of(), "", "");
+            LvmSettings.AutoExtendSettings.OFF, snapshots, monitoring, daemonRuns, Map.of(), "", "");
   }
 
   /// @param sequence of the group's backup; 0 for none
   public void backups(boolean enabled, long sequence, int archived) {
     var sequences = sequence == 0 ? Map.<String, Long>of() : Map.of("vg", sequence);
-    backups = new LvmBackups(enabled, "/etc/lvm/backup", sequences, "/etc/lvm/archive", archived);
+    backups = new LvmBackupStatus(enabled, "/etc/lvm/backup", sequences, "/etc/lvm/archive", archived);
   }
 
   public void device(String path, long size, long free, long device, boolean allocatable) {
     devices.add(
-        new DeviceRow(
-            new Row(
+        new PhysicalVolumeRow(
+            new LvmReportRow(
                 Map.of(
                     "pv_name",
                     path,
@@ -95,7 +95,7 @@ public final class SampleReport {
   /// @param kind the name of a kind of fault, which a device below `/dev/sda` has
   public void fault(String kind) {
     faults.add(
-        new DeviceStack.Fault(DeviceStack.Fault.Kind.valueOf(kind), "/dev/lower", "/dev/sda"));
+        new DeviceFaultDetector.DeviceFault(DeviceFaultDetector.DeviceFault.Kind.valueOf(kind), "/dev/lower", "/dev/sda"));
   }
 
   public void ambiguousAtBoot(String uuid, String reference) {
@@ -112,18 +112,18 @@ public final class SampleReport {
               Map.of("seg_monitor", "monitored", "origin_size", "" + volume.sizeBytes())));
     }
     fields.forEach((uuid, set) -> rows.computeIfAbsent(uuid, _ -> new HashMap<>()).putAll(set));
-    var volumes = new ArrayList<VolumeRow>();
+    var volumes = new ArrayList<LogicalVolumeRow>();
     rows.forEach((uuid, row) -> {
       row.putAll(Map.of("lv_uuid", uuid, "vg_name", "vg"));
       row.putIfAbsent("lv_name", uuid);
-      volumes.add(new VolumeRow(new Row(row), List.of(new SegmentRow(new Row(row)))));
+      volumes.add(new LogicalVolumeRow(new LvmReportRow(row), List.of(new LvmSegmentRow(new LvmReportRow(row)))));
     });
-    var group = new GroupRow(new Row(Map.of("vg_uuid", "G", "vg_attr", "wz--n-")));
+    var group = new VolumeGroupRow(new LvmReportRow(Map.of("vg_uuid", "G", "vg_attr", "wz--n-")));
     var report =
-        new LvmReport(List.of(new LvmReport.Group(group, devices, volumes)), List.of(), List.of());
-    var status = Map.of("P", StatusParser.line("0 8 thin-pool " + poolStatus).orElseThrow());
-    var state = new HostState(inventory.takenAt(), settings, report, status, contents, List.of());
-    return new Checkup(state, backups, faults, LvmWarning.in(inventory.warnings()), ambiguousAtBoot)
+        new LvmReport(List.of(new LvmReport.VolumeGroup(group, devices, volumes)), List.of(), List.of());
+    var status = Map.of("P", DmStatusParser.parseLine("0 8 thin-pool " + poolStatus).orElseThrow());
+    var state = new LvmHostState(inventory.takenAt(), settings, report, status, contents, List.of());
+    return new LvmHealthCheck(state, backups, faults, LvmWarning.parseAll(inventory.warnings()), ambiguousAtBoot)
         .diagnose(advisor);
   }
 }

@@ -7,7 +7,7 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -97,7 +97,7 @@ class RecordedHostTest {
         "host",
         commands,
         directory,
-        new DriverRules(0, directory.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect")),
+        new LvmDriverConfig(0, directory.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect")),
         InstantSource.fixed(NOW),
         new Random(1));
   }

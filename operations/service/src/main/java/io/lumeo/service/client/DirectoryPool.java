@@ -2,10 +2,10 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.Turn;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.IoExceptionMapper;
@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator;
 /// calls. Thread-safe.
 public final class DirectoryPool extends ForwardingStorageSystem {
   private final Path directory;
-  private final PoolSystem local;
+  private final PoolStorageSystem local;
 
   /// The server found by the last call, if any.
   private volatile Optional<RemoteSystem> remote = Optional.empty();
@@ -49,10 +49,10 @@ public final class DirectoryPool extends ForwardingStorageSystem {
       RandomGenerator random) {
     this(
         directory,
-        new PoolSystem(name, files(directory), new ServingInspector(host), state, clock, random));
+        new PoolStorageSystem(name, files(directory), new ServingInspector(host), state, clock, random));
   }
 
-  private DirectoryPool(Path directory, PoolSystem local) {
+  private DirectoryPool(Path directory, PoolStorageSystem local) {
     super(local);
     this.directory = directory;
     this.local = local;
@@ -65,11 +65,11 @@ public final class DirectoryPool extends ForwardingStorageSystem {
   }
 
   /// The files of a directory's pool. Opening waits for other commands, but not for a server.
-  public static PoolAccess files(Path directory) {
-    return new PoolAccess() {
+  public static PoolConnector files(Path directory) {
+    return new PoolConnector() {
       @Override
-      public OpenPool connect() throws IOException {
-        return Turn.await(() -> openUnlessServed(directory))
+      public PoolHandle connect() throws IOException {
+        return PoolLockWaiter.await(() -> openUnlessServed(directory))
             .orElseThrow(() ->
                 new StorageException.Busy(
                     "a server has just opened the pool in %s; try again".formatted(directory)));
@@ -82,7 +82,7 @@ public final class DirectoryPool extends ForwardingStorageSystem {
     };
   }
 
-  private static Optional<OpenPool> openUnlessServed(Path directory) throws IOException {
+  private static Optional<PoolHandle> openUnlessServed(Path directory) throws IOException {
     if (RunningServer.find(directory).isPresent()) {
       return Optional.empty();
     }
@@ -96,7 +96,7 @@ public final class DirectoryPool extends ForwardingStorageSystem {
                   "create one with '{command}', or specify its directory with --dir or as"
                       + " the host's 'directory' in the configuration"));
     }
-    return Optional.of(OpenPool.open(files));
+    return Optional.of(PoolHandle.open(files));
   }
 
   @Override

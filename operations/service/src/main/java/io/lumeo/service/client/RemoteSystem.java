@@ -6,7 +6,7 @@ import static io.lumeo.service.client.ServerClient.encode;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
@@ -192,7 +192,7 @@ record RemoteSystem(
     BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
     var export =
         found.isIncompleteCopy()
-            ? OpenPool.INCOMPLETE_EXPORT_PREFIX + found.storedName()
+            ? PoolHandle.INCOMPLETE_EXPORT_PREFIX + found.storedName()
             : found.uuid();
     try {
       return new BlockDeviceRangeChannel(found.name(), server.open(export), () -> {}, parts);

@@ -9,7 +9,7 @@ import io.lumeo.http.ErrorResponse;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.StatusView;
+import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.DriverBodies.LinkView;
 import io.lumeo.storage.StorageSystemException;
@@ -95,8 +95,8 @@ public final class ServerClient {
   /// The kernel's status line of the pool.
   ///
   /// @throws StorageSystemException if the server is unreachable or returns an error
-  public StatusView status() throws StorageSystemException {
-    return get(SYSTEM + "/pools/" + DriverBodies.OWN + "/status", StatusView.class);
+  public PoolStatusLineView status() throws StorageSystemException {
+    return get(SYSTEM + "/pools/" + DriverBodies.OWN + "/status", PoolStatusLineView.class);
   }
 
   /// Lists the NBD exports and their clients.

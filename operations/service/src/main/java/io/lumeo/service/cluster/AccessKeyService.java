@@ -1,6 +1,6 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
@@ -96,7 +96,7 @@ public record AccessKeyService(ChosenCluster cluster) {
           .administration()
           .withFiles(what, files -> work.with(new AccessKeyStore(files, InstantSource.system())));
     } catch (IOException e) {
-      throw ClusterAdministration.failure(what, e);
+      throw ClusterAdmin.failure(what, e);
     }
   }
 }

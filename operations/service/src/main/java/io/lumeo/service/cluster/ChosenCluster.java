@@ -2,7 +2,7 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.Intent;
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public record ChosenCluster(
     ServiceContext context,
     StorageSystem system,
-    ClusterAdministration administration,
+    ClusterAdmin administration,
     Optional<LocatedSystem> target,
     List<String> commandOptions) {
 
@@ -46,7 +46,7 @@ public record ChosenCluster(
     return new ChosenCluster(
         context,
         system,
-        ClusterAdministration.of(system),
+        ClusterAdmin.of(system),
         Optional.empty(),
         context.commandOptions());
   }
@@ -71,11 +71,11 @@ public record ChosenCluster(
       var options = new ArrayList<>(context.commandOptions());
       options.addAll(List.of("--credentials", credentials.toString()));
       return new ChosenCluster(
-          context, system, ClusterAdministration.of(system), Optional.empty(), options);
+          context, system, ClusterAdmin.of(system), Optional.empty(), options);
     }
     var clusters =
         context.locator().all(context::warn).stream()
-            .filter(target -> target.reader().extension(ClusterAdministration.class).isPresent())
+            .filter(target -> target.reader().extension(ClusterAdmin.class).isPresent())
             .toList();
     if (clusters.isEmpty()) {
       throw new StorageSystemException.NotFound(
@@ -112,7 +112,7 @@ public record ChosenCluster(
     return new ChosenCluster(
         context,
         target.reader(),
-        ClusterAdministration.of(target.reader()),
+        ClusterAdmin.of(target.reader()),
         Optional.of(target),
         context.commandOptions());
   }

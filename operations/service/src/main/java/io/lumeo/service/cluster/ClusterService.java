@@ -27,7 +27,7 @@ public record ClusterService(ChosenCluster cluster) {
   /// The plan of a rolling upgrade.
   ///
   /// @param commands the restart command for each step
-  public record Upgrade(String version, List<RollingUpgrade.Step> steps, List<String> commands) {}
+  public record Upgrade(String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
 
   /// Returns the cluster's status.
   ///
@@ -130,7 +130,7 @@ public record ClusterService(ChosenCluster cluster) {
         "cluster.token",
         "cluster",
         "create a join token for one " + JsonRecordMapper.enumName(role),
-        () -> cluster.administration().newToken(role, validFor));
+        () -> cluster.administration().createToken(role, validFor));
   }
 
   /// Adds the new disks in a running datanode's configuration file.
@@ -211,7 +211,7 @@ public record ClusterService(ChosenCluster cluster) {
     var plan = upgrade.plan(all);
     var lines = new ArrayList<String>();
     for (var step : plan) {
-      lines.add("%s # runs %s".formatted(HostCommand.of(restart.wordsFor(step)), step.runs()));
+      lines.add("%s # runs %s".formatted(HostCommand.of(restart.wordsFor(step)), step.currentVersion()));
     }
     var result = new Upgrade(SoftwareVersion.CURRENT.toString(), plan, lines);
     if (!plan.isEmpty() && !cluster.context().dryRun()) {

@@ -3,7 +3,7 @@ package io.lumeo.service.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
@@ -80,7 +80,7 @@ public record FileListing(
     }
   }
 
-  List<Row> rows(ClusterAdministration cluster, ServiceContext context)
+  List<Row> rows(ClusterAdmin cluster, ServiceContext context)
       throws StorageSystemException, IOException {
     if (Stream.of(versions, trash, uploads).filter(given -> given).count() > 1 || limit < 1) {
       throw new StorageException.InvalidArgument(
@@ -99,7 +99,7 @@ public record FileListing(
     return rows;
   }
 
-  private List<Row> files(ClusterAdministration cluster, ServiceContext context)
+  private List<Row> files(ClusterAdmin cluster, ServiceContext context)
       throws StorageSystemException, IOException {
     var scope = versions ? FileQuery.Scope.VERSIONS : FileQuery.Scope.CURRENT;
     var query =

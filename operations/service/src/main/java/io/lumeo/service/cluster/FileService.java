@@ -1,6 +1,6 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.files.FileDefect;
@@ -274,11 +274,11 @@ public record FileService(ChosenCluster cluster) {
     try {
       return change.make();
     } catch (IOException e) {
-      throw ClusterAdministration.failure(what, e);
+      throw ClusterAdmin.failure(what, e);
     }
   }
 
-  private <T> T withFiles(String what, ClusterAdministration.FileWork<T> work)
+  private <T> T withFiles(String what, ClusterAdmin.FileTask<T> work)
       throws StorageSystemException, IOException {
     return cluster.administration().withFiles(what, work);
   }

@@ -1,6 +1,6 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
@@ -109,12 +109,12 @@ public record ObjectService(ChosenCluster cluster) {
         .orElseThrow(() -> FileVersion.notFound(id));
   }
 
-  private void change(ClusterAdministration.FileWork<?> work) throws StorageSystemException, IOException {
+  private void change(ClusterAdmin.FileTask<?> work) throws StorageSystemException, IOException {
     cluster.context().requireNoDryRun("changing a bucket or an object");
     withFiles(work);
   }
 
-  private <T> T withFiles(ClusterAdministration.FileWork<T> work)
+  private <T> T withFiles(ClusterAdmin.FileTask<T> work)
       throws StorageSystemException, IOException {
     return cluster.administration().withFiles("access the files", work);
   }

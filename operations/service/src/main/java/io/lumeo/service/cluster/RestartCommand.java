@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 ///
 /// @param words in which `{node}`, `{role}` and `{address}` stand for those of the node
 public record RestartCommand(List<String> words, Duration deadline)
-    implements RollingUpgrade.Restart {
+    implements RollingUpgrade.NodeRestarter {
   /// For the units of the Debian package.
   public static final String DEFAULT = "ssh {address} sudo systemctl restart lumeofs-{role}";
 
@@ -29,7 +29,7 @@ public record RestartCommand(List<String> words, Duration deadline)
   ///
   /// @throws StorageSystemException.Refused if its name or address could be interpreted as an option or a
   ///     command
-  List<String> wordsFor(RollingUpgrade.Step step) throws StorageSystemException {
+  List<String> wordsFor(RollingUpgrade.UpgradeStep step) throws StorageSystemException {
     var node = harmless(step.node());
     var address = harmless(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
     return words.stream()
@@ -41,7 +41,7 @@ public record RestartCommand(List<String> words, Duration deadline)
   }
 
   @Override
-  public void of(RollingUpgrade.Step step) throws StorageSystemException {
+  public void restart(RollingUpgrade.UpgradeStep step) throws StorageSystemException {
     var asked = HostCommand.of(wordsFor(step));
     // In a session of its own, so that Ctrl-C cannot end it between a node's stop and its start.
     var line = new ArrayList<>(List.of("setsid", "--wait"));

@@ -2,7 +2,7 @@ package io.lumeo.service.local;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LoopDevices;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -25,13 +25,13 @@ final class AttachedVolume implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final long POLL_MILLIS = 50;
 
-  private final HostCommands host;
+  private final HostCommandRunner host;
   private final Path directory;
   private final FutureTask<CommandResult> shown;
   private final Thread thread;
   private String device = "";
 
-  private AttachedVolume(HostCommands host, Path directory, String address) {
+  private AttachedVolume(HostCommandRunner host, Path directory, String address) {
     this.host = host;
     this.directory = directory;
     var show = HostCommand.of("nbdfuse", disk(directory), address).withTimeout(LONGEST);
@@ -45,7 +45,7 @@ final class AttachedVolume implements AutoCloseable {
   /// @param address the NBD URI
   /// @param sectorBytes the device's sector size; null for 512
   static AttachedVolume attach(
-      HostCommands host, Path directory, String address, @Nullable Integer sectorBytes)
+      HostCommandRunner host, Path directory, String address, @Nullable Integer sectorBytes)
       throws StorageSystemException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     var volume = new AttachedVolume(host, directory, address);
@@ -84,7 +84,7 @@ final class AttachedVolume implements AutoCloseable {
                 .formatted(host.host(), shown.resultNow().errorLine()));
       }
       if (System.nanoTime() > end) {
-        throw host.failed(attach, result);
+        throw host.toFailure(attach, result);
       }
     }
   }
@@ -125,7 +125,7 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Removes an attachment, including a partial one left by a killed process.
-  static void removeLeftover(HostCommands host, Path directory) throws StorageSystemException {
+  static void removeLeftover(HostCommandRunner host, Path directory) throws StorageSystemException {
     for (var device : devicesOf(host, directory)) {
       host.run(HostCommand.of("losetup", "--detach", device));
     }
@@ -135,7 +135,7 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
   /// `nbdfuse` has exited.
-  private static List<String> devicesOf(HostCommands host, Path directory) throws StorageSystemException {
+  private static List<String> devicesOf(HostCommandRunner host, Path directory) throws StorageSystemException {
     var end = "/" + directory.getFileName();
     return host.run(HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()

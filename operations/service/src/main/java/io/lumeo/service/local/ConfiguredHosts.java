@@ -15,11 +15,11 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.HostSettings.LocalLvm;
 import io.lumeo.configuration.settings.HostSettings.LumeoPool;
 import io.lumeo.configuration.settings.HostSettings.RemoteLvm;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.lvm.VolumeDevices;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
+import io.lumeo.lvm.VolumeDeviceReader;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.ServingInspector;
 import io.lumeo.service.config.ConfigurationFile;
@@ -43,7 +43,7 @@ public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
   private final ProcessEnvironment environment;
-  private final Function<Path, Optional<PoolAccess>> pools;
+  private final Function<Path, Optional<PoolConnector>> pools;
 
   /// Creates a resolver for an environment.
   public ConfiguredHosts(ProcessEnvironment environment) {
@@ -55,7 +55,7 @@ public final class ConfiguredHosts {
   /// @param pools returns in-process access to a directory's pool; empty to look for its server
   ///     first
   public ConfiguredHosts(
-      ProcessEnvironment environment, Function<Path, Optional<PoolAccess>> pools) {
+      ProcessEnvironment environment, Function<Path, Optional<PoolConnector>> pools) {
     this.environment = environment;
     this.pools = pools;
   }
@@ -238,14 +238,14 @@ public final class ConfiguredHosts {
               environment.connections().local(sudo || always),
               deadline,
               directory,
-              DriverRules.keepingStateIn(directory));
+              LvmDriverConfig.forStateDirectory(directory));
       case RemoteLvm(var destination, var deadline, var always) ->
           lvm(
               settings,
               environment.connections().ssh(destination, sudo || always),
               deadline,
               directory,
-              DriverRules.defaults());
+              LvmDriverConfig.defaults());
       case LumeoPool pool ->
           pool(settings, pool.directory(), environment.connections().local(sudo), directory);
       case HostSettings.Provided provided ->
@@ -279,7 +279,7 @@ public final class ConfiguredHosts {
         pools
             .apply(pool)
             .<StorageSystem>map(access ->
-                new PoolSystem(name, access, new ServingInspector(inspector), state, time, random))
+                new PoolStorageSystem(name, access, new ServingInspector(inspector), state, time, random))
             .orElseGet(() -> new DirectoryPool(name, pool, inspector, state, time, random));
     return new HostSetup(settings, system, heard);
   }
@@ -287,7 +287,7 @@ public final class ConfiguredHosts {
   /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one
   /// and others.
   private HostSetup lvm(
-      HostSettings settings, CommandRunner commands, Duration deadline, Path state, DriverRules rules) {
+      HostSettings settings, CommandRunner commands, Duration deadline, Path state, LvmDriverConfig rules) {
     boolean throughHelper = commands instanceof RootHelperClient;
     var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
     var system =
@@ -295,10 +295,10 @@ public final class ConfiguredHosts {
             settings.name(),
             instrumented,
             state,
-            throughHelper ? DriverRules.throughHelper() : rules,
+            throughHelper ? LvmDriverConfig.forHelper() : rules,
             environment.time(),
             environment.random());
-    var devices = new BlockDevices(VolumeDevices.COMMAND, system::volumeDevices);
+    var devices = new BlockDevices(VolumeDeviceReader.COMMAND, system::volumeDevices);
     return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }
 

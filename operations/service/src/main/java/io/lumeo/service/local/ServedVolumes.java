@@ -2,9 +2,9 @@ package io.lumeo.service.local;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.DeviceInspection;
-import io.lumeo.lvm.DriverRules;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.DeviceInspector;
+import io.lumeo.lvm.LvmDriverConfig;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
@@ -15,14 +15,14 @@ import java.nio.file.Path;
 ///
 /// @param directory of inspections: each has a directory for its mounts there, and one for its
 ///   device
-public record ServedVolumes(HostCommands host, Path directory) implements VolumeInspector {
+public record ServedVolumes(HostCommandRunner host, Path directory) implements VolumeInspector {
 
   /// Creates an inspector that runs these commands.
   ///
   /// @param throughHelper whether the root helper runs them; it mounts in its own directory
   public static ServedVolumes seenBy(CommandRunner commands, boolean throughHelper) {
-    var rules = throughHelper ? DriverRules.throughHelper() : DriverRules.defaults();
-    return new ServedVolumes(new HostCommands(commands), rules.runtimeDirectory());
+    var rules = throughHelper ? LvmDriverConfig.forHelper() : LvmDriverConfig.defaults();
+    return new ServedVolumes(new HostCommandRunner(commands), rules.runtimeDirectory());
   }
 
   @Override
@@ -41,8 +41,8 @@ public record ServedVolumes(HostCommands host, Path directory) implements Volume
     AttachedVolume.removeLeftover(host, deviceDirectory(inspection));
   }
 
-  private DeviceInspection look(String inspection) {
-    return new DeviceInspection(host, directory.resolve(inspection));
+  private DeviceInspector look(String inspection) {
+    return new DeviceInspector(host, directory.resolve(inspection));
   }
 
   private Path deviceDirectory(String inspection) {

@@ -1,8 +1,8 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,13 +63,13 @@ public record SystemSelector(
   /// Opens that pool.
   ///
   /// @throws StorageException if the paths are incomplete
-  public PoolAccess filesAccess() throws StorageException {
+  public PoolConnector filesAccess() throws StorageException {
     var where = new PoolRef(paths);
     var files = paths.files();
-    return new PoolAccess() {
+    return new PoolConnector() {
       @Override
-      public OpenPool connect() throws IOException {
-        return where.exclusively(() -> OpenPool.open(files));
+      public PoolHandle connect() throws IOException {
+        return where.exclusively(() -> PoolHandle.open(files));
       }
 
       @Override

@@ -3,10 +3,10 @@ package io.lumeo.service.pool;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolView;
-import io.lumeo.pools.Serving;
-import io.lumeo.pools.StatusView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
+import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.service.Activity;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.RunningServer;
@@ -36,7 +36,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @param plan what is created, as an imperative
   /// @param maxMetadataBytes the most metadata that the format can use
   /// @param pool null in a dry run
-  public record Created(String plan, long maxMetadataBytes, @Nullable PoolView pool) {}
+  public record Created(String plan, long maxMetadataBytes, @Nullable ThinPoolView pool) {}
 
   /// The destination of rebuilt metadata.
   ///
@@ -69,7 +69,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     }
     try (var volumes = ThinVolumeManager.create(files, format)) {
       return new Created(
-          plan, ThinVolumeManager.maxMetadataBytes(), new OpenPool(volumes, Serving.NOBODY).pool());
+          plan, ThinVolumeManager.maxMetadataBytes(), new PoolHandle(volumes, ExportController.NONE).pool());
     }
   }
 
@@ -77,7 +77,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   ///
   /// @throws StorageSystemException if the server is unreachable or returns an error
   /// @throws IOException if the pool cannot be opened
-  public StatusView status() throws StorageSystemException, IOException {
+  public PoolStatusLineView status() throws StorageSystemException, IOException {
     pool.refuseCluster();
     var server =
         pool.isDirectory() ? ServerClient.find(pool.directory()) : Optional.<ServerClient>empty();
@@ -87,7 +87,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     try (var open =
         pool.isDirectory()
             ? DirectoryPool.files(pool.directory()).connect()
-            : pool.exclusively(() -> OpenPool.open(pool.files()))) {
+            : pool.exclusively(() -> PoolHandle.open(pool.files()))) {
       return open.status();
     }
   }

@@ -3,7 +3,7 @@ package io.lumeo.service.pool;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.pools.PoolOptionChanges;
+import io.lumeo.pools.PoolOptionsUpdater;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -52,7 +52,7 @@ public record PoolSpec(
               .formatted(HumanFormat.flooredBytes(blockBytes)));
     }
     var dataBytes = dataBytes(files);
-    PoolOptionChanges.requirePossible(settings.options(""), dataBytes);
+    PoolOptionsUpdater.validate(settings.options(""), dataBytes);
     return new ThinVolumeManager.FormatOptions(blockBytes, dataBytes, metadataBytes, options());
   }
 
@@ -72,7 +72,7 @@ public record PoolSpec(
   }
 
   private PoolOptions options() throws StorageException {
-    return PoolOptionChanges.apply(
+    return PoolOptionsUpdater.apply(
         settings.options(""), PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing), blockBytes);
   }
 }

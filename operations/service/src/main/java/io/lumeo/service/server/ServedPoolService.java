@@ -3,21 +3,21 @@ package io.lumeo.service.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolView;
-import io.lumeo.pools.StatusView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
+import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.service.client.DriverBodies;
 import java.io.IOException;
 import java.util.List;
 
 /// The details and exports of the pool that this process serves. Any other system is not found.
 /// Thread-safe.
-public record ServedPoolService(ServedSystems systems, OpenPool volumes) {
+public record ServedPoolService(ServedSystems systems, PoolHandle volumes) {
 
   /// Returns the pool's details without taking an inventory, since clients poll it every second.
   ///
   /// @throws IOException if the system is not the served pool
-  public PoolView pool(String system, String name) throws IOException {
+  public ThinPoolView pool(String system, String name) throws IOException {
     systems.served(system);
     var pool = volumes.pool();
 
@@ -39,7 +39,7 @@ public record ServedPoolService(ServedSystems systems, OpenPool volumes) {
   /// Returns the dm-thin status.
   ///
   /// @throws IOException if the system is not the served pool
-  public StatusView status(String system, String name) throws IOException {
+  public PoolStatusLineView status(String system, String name) throws IOException {
     pool(system, name);
     return volumes.status();
   }

@@ -3,7 +3,7 @@ package io.lumeo.service.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.driver.RollingUpgrade.Step;
+import io.lumeo.cluster.driver.RollingUpgrade.UpgradeStep;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Timeouts;
@@ -28,7 +28,7 @@ class RestartCommandTest {
     }
   }
 
-  private static Step at(String address) {
-    return new Step("d1", PeerIdentity.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
+  private static UpgradeStep at(String address) {
+    return new UpgradeStep("d1", PeerIdentity.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
   }
 }

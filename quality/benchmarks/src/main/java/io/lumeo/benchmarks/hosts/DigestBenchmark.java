@@ -4,7 +4,7 @@ import io.lumeo.benchmarks.Console;
 import io.lumeo.benchmarks.Figure;
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.benchmarks.Medians;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ManyVolumes;
@@ -30,7 +30,7 @@ public final class DigestBenchmark {
             "many",
             new ManyVolumes(VOLUMES),
             scratch.resolve("digest"),
-            DriverRules.defaults(),
+            LvmDriverConfig.defaults(),
             InstantSource.system(),
             RandomGenerator.getDefault());
     var millis = new ArrayList<Double>();

@@ -66,7 +66,7 @@ class CephForecastIT {
     var configuration = ((ReadResult.Valid) read).configuration();
     var host = Transcript.read(Repository.root().resolve(RECORDED)).replay();
     var system =
-        CephDriver.on(
+        CephDriver.openOnHost(
             host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
     var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
     var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);

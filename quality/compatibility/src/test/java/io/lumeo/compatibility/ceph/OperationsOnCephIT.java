@@ -121,7 +121,7 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     StorageSystem system(CommandRunner commands) throws StorageSystemException {
-      return CephDriver.on(
+      return CephDriver.openOnHost(
           commands,
           "ceph",
           rig.options(),

@@ -108,7 +108,7 @@ class ClusterUpgradeIT {
     assertThat(up.awaitEnd()).isZero();
   }
 
-  private List<RollingUpgrade.Step> restartAll() throws StorageSystemException {
+  private List<RollingUpgrade.UpgradeStep> restartAll() throws StorageSystemException {
     var upgrade = Upgrades.of(new ClusterAdminDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);
@@ -116,7 +116,7 @@ class ClusterUpgradeIT {
   }
 
   /// Returns when the process has ended. The supervisor starts the next.
-  private void stop(RollingUpgrade.Step step) {
+  private void stop(RollingUpgrade.UpgradeStep step) {
     var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
     var pid = cluster().resolve(step.node()).resolve("pid");
     Tool.named("sh").run("-c", script, pid).expectSuccess();

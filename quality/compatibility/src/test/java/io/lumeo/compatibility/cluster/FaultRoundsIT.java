@@ -150,7 +150,7 @@ class FaultRoundsIT {
     if (upgraded.containsAll(cluster.nodes())) {
       upgraded.clear();
     }
-    var byRole = new EnumMap<PeerIdentity.Role, RollingUpgrade.Step>(PeerIdentity.Role.class);
+    var byRole = new EnumMap<PeerIdentity.Role, RollingUpgrade.UpgradeStep>(PeerIdentity.Role.class);
     for (var step : planOf(upgrade)) {
       if (!upgraded.contains(step.node())) {
         byRole.put(step.role(), step);
@@ -161,7 +161,7 @@ class FaultRoundsIT {
   }
 
   /// It is refused if a starved node has just missed its heartbeats.
-  private static List<RollingUpgrade.Step> planOf(RollingUpgrade upgrade) {
+  private static List<RollingUpgrade.UpgradeStep> planOf(RollingUpgrade upgrade) {
     return await()
         .pollInSameThread()
         .ignoreExceptionsInstanceOf(StorageSystemException.class)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
@@ -166,7 +166,7 @@ class OperationsOnClusterIT extends OperationsSuite {
       var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
       cluster.stop(node.id());
       cluster.start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
-      await().until(() -> ClusterAdministration.of(system).status().health() == HealthStatus.State.OK);
+      await().until(() -> ClusterAdmin.of(system).status().health() == HealthStatus.State.OK);
     }
 
     /// The gateway gives a lease back a moment after its client has gone.
@@ -176,7 +176,7 @@ class OperationsOnClusterIT extends OperationsSuite {
           .until(() ->
               system.inventory().volumes().stream()
                   .allMatch(volume -> !volume.open() || volume.name().equals("busy")));
-      ClusterAdministration.of(system).scan();
+      ClusterAdmin.of(system).scan();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -16,12 +16,12 @@ final class Upgrades {
 
   private Upgrades() {}
 
-  static RollingUpgrade of(ClusterAdminDirectory cluster, RollingUpgrade.Restart restart)
+  static RollingUpgrade of(ClusterAdminDirectory cluster, RollingUpgrade.NodeRestarter restart)
       throws StorageSystemException {
     var credentials = Map.of("credentials", cluster.credentials().toString());
     var system =
         new ClusterDriver().open("cluster", credentials, cluster.path(), InstantSource.system());
-    return ClusterAdministration.of(system)
+    return ClusterAdmin.of(system)
         .upgrade(
             new RollingUpgrade.Settings(
                 restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));

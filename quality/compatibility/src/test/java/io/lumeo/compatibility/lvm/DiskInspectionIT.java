@@ -8,8 +8,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.DeviceInspection;
-import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.DeviceInspector;
+import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
@@ -111,13 +111,13 @@ class DiskInspectionIT {
     Tool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
     var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
-        new DeviceInspection(new HostCommands(LocalCommandRunner.direct()), directory.resolve("look"))
+        new DeviceInspector(new HostCommandRunner(LocalCommandRunner.direct()), directory.resolve("look"))
             .inspect(directory.resolve("d").toString(), true, request, ProgressMonitor.none());
     assertThat(found.checks()).singleElement().asString().contains(verdict.name(), detail);
   }
 
   private InspectionReport inspect(CommandRunner commands, Path image, Path out) throws StorageSystemException {
-    return new DeviceInspection(new HostCommands(commands), directory.resolve("look"))
+    return new DeviceInspector(new HostCommandRunner(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }
 }

@@ -14,7 +14,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.HostShell;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -128,7 +128,7 @@ class DoctorOnLvmIT {
     try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
-      var system = LvmGuest.system(unchanged, directory, DriverRules.defaults().reservePercent());
+      var system = LvmGuest.system(unchanged, directory, LvmDriverConfig.defaults().reservePercent());
       var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
       var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
       var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();

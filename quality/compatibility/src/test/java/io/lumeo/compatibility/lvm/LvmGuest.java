@@ -6,7 +6,7 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.block.FileDevice;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.reports.doctor.Doctor;
 import io.lumeo.reports.doctor.Examination;
@@ -109,7 +109,7 @@ public final class LvmGuest implements AutoCloseable {
         "guest",
         commands,
         directory.resolve("state"),
-        new DriverRules(reservePercent, backups(directory), 50, 30, Path.of("/run/lumeo/inspect")),
+        new LvmDriverConfig(reservePercent, backups(directory), 50, 30, Path.of("/run/lumeo/inspect")),
         InstantSource.system(),
         new Random());
   }

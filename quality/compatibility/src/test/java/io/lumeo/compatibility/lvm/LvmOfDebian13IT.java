@@ -51,7 +51,7 @@ class LvmOfDebian13IT {
       beginAndCompleteACopy();
       lockAndUnlock();
       repairAndRestore();
-      // LVM refuses these; see GuardsTest.
+      // LVM refuses these; see LvmChangeValidatorTest.
       made.addAll(
           List.of(
               Change.CreateSnapshots.class,

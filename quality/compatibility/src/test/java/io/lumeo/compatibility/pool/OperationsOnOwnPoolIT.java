@@ -3,10 +3,10 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.OperationsSuite;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.Serving;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.pools.ExportController;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
@@ -50,13 +50,13 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
-      return system(() -> new OpenPool(volumes, Serving.NOBODY).lend());
+      return system(() -> new PoolHandle(volumes, ExportController.NONE).nonClosingView());
     }
 
     /// Dies at the second step of completing a copy.
     StorageSystem dyingHalfway() {
       return system(() ->
-          new OpenPool(volumes, Serving.NOBODY) {
+          new PoolHandle(volumes, ExportController.NONE) {
             @Override
             public void relabel(io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags) {
               throw new Died();
@@ -68,14 +68,14 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     }
 
     private interface Connection {
-      OpenPool open() throws IOException;
+      PoolHandle open() throws IOException;
     }
 
     private StorageSystem system(Connection connection) {
       var access =
-          new PoolAccess() {
+          new PoolConnector() {
             @Override
-            public OpenPool connect() throws IOException {
+            public PoolHandle connect() throws IOException {
               return connection.open();
             }
 
@@ -84,7 +84,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
               return List.of("--dir", directory.toString());
             }
           };
-      return new PoolSystem(
+      return new PoolStorageSystem(
           "own", access, directory.resolve("state"), InstantSource.system(), new Random());
     }
 

@@ -1,0 +1,95 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.TrashPlanner;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/// Plans one Ceph change. The same listing, change and plan id give the same steps, so a plan is
+/// validated by replanning before it is applied.
+record CephPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
+  /// Returns the uuids that a change affects. The first determines its namespace.
+  static List<String> subjects(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshots c ->
+          c.snapshots().stream().map(Change.CreateSnapshot::volume).toList();
+      case Change.BeginCopy c ->
+          Stream.concat(Stream.of(c.pool()), Stream.ofNullable(c.base())).toList();
+      case Change.RollBack c -> List.of(c.volume(), c.snapshot());
+      default -> List.of(change.subject());
+    };
+  }
+
+  private static Unsupported unsupported(Change change) {
+    return new Unsupported(
+        "change '%s' is not supported on Ceph".formatted(change.kind()));
+  }
+
+  void plan(Change change) throws StorageSystemException {
+    VolumeOption.checkNone(change);
+    builder.checkNoIncompleteCopy(change);
+    var creation = new RbdCreationPlanner(builder, probe);
+    var sizes = new RbdResizePlanner(builder, probe);
+    var trash = new TrashPlanner<>(builder);
+    switch (change) {
+      case Change.CreateVolume c -> creation.createVolume(c);
+      case Change.CreateSnapshot c -> creation.createSnapshots(List.of(c));
+      case Change.CreateSnapshots c -> creation.createSnapshots(c.snapshots());
+      case Change.CreateClone c -> creation.createClone(c);
+      case Change.BeginCopy c -> creation.beginCopy(c);
+      case Change.SealCopy c -> creation.sealCopy(c.volume(), false);
+      case Change.CompleteCopy c -> creation.sealCopy(c.volume(), true);
+      case Change.ExtendVolume c -> sizes.extend(c);
+      case Change.GrowFileSystem c -> sizes.growFileSystem(c);
+      case Change.ShrinkVolume c -> sizes.shrink(c);
+      case Change.ExtendPoolData c -> sizes.raiseQuota(c);
+      case Change.Trim c -> sizes.trim(c);
+      case Change.RollBack c -> rollBack(c, creation, trash);
+      case Change.Rename c -> builder.rename(c);
+      case Change.SetTags c -> builder.setTags(c);
+      case Change.Trash c -> trash.trash(c);
+      case Change.RestoreFromTrash c -> trash.restore(c);
+      case Change.Purge c -> trash.purge(c);
+      case Change.Delete c -> trash.delete(c);
+      case Change.Activate c when c.active() ->
+          builder.note("'%s' is already active", builder.requireUsable(c.volume()).name());
+      default -> throw unsupported(change);
+    }
+  }
+
+  private void rollBack(Change.RollBack change, RbdCreationPlanner creation, TrashPlanner<?> trash)
+      throws StorageSystemException {
+    var volume = builder.requireWritable(change.volume());
+    var snapshot = builder.requireUsable(change.snapshot());
+    if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {
+      throw new Refused(
+          "'%s' is not a snapshot of '%s'; clone it instead"
+              .formatted(snapshot.name(), volume.name()));
+    }
+    probe.checkNotInUse(volume);
+    var safety = change.safetySnapshot();
+    if (safety != null) {
+      creation.createSnapshots(
+          List.of(
+              new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
+    }
+    builder.step(
+        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        CephStep.Action.ROLL_BACK,
+        volume,
+        snapshot.key(),
+        builder.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));
+
+    builder.note(
+        "Ceph rewrites the entire image, which is slow for large images; cloning is immediate");
+
+    if (!change.keepSnapshot()) {
+      trash.delete(new Change.Delete(snapshot.uuid()));
+    }
+  }
+}

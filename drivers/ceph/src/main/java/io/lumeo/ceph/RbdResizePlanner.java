@@ -1,0 +1,171 @@
+package io.lumeo.ceph;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanBuilder;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Plans resizing and trimming of images, file system growth and pool quota increases.
+record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
+  void extend(Change.ExtendVolume change) throws StorageSystemException {
+    var volume = builder.requireWritable(change.volume());
+    var title = builder.describeExtension(change, volume.sizeBytes());
+    if (title.isEmpty()) {
+      return;
+    }
+    builder.step(
+        title.get(),
+        CephStep.Action.EXTEND,
+        volume,
+        change.sizeBytes(),
+        builder
+            .client()
+            .rbd("resize", "--no-progress", "--size", change.sizeBytes() + "B", volume.spec()));
+
+    boolean grows =
+        switch (change.fileSystem()) {
+          case GROW -> true;
+          case GROW_IF_DETECTED -> !growCommand(volume).isEmpty();
+          case LEAVE -> false;
+        };
+    if (grows) {
+      grow(volume, change.sizeBytes());
+    } else {
+      builder.note("the file system of '%s' is not resized", volume.name());
+    }
+  }
+
+  void growFileSystem(Change.GrowFileSystem change) throws StorageSystemException {
+    var volume = builder.requireWritable(change.volume());
+    grow(volume, volume.sizeBytes());
+  }
+
+  private void grow(RbdVolume volume, long sizeBytes) throws StorageSystemException {
+    var growCommand = growCommand(volume);
+    if (growCommand.isEmpty()) {
+      throw new Unsupported(
+          ("no ext4, XFS or Btrfs of '%s' is mounted on %s; extend only the volume, then"
+              + " grow the file system where it is mounted")
+              .formatted(volume.name(), builder.client().commands().host()));
+    }
+    var line =
+        new ArrayList<>(ShellWrappers.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
+    line.addAll(growCommand);
+    builder.step(
+        "grow the file system of '%s'".formatted(volume.name()),
+        CephStep.Action.REPEATABLE,
+        volume,
+        "",
+        line);
+    builder.expect("the file system fills '%s'", volume.name());
+  }
+
+  /// The command that grows its file system; empty if none is mounted here.
+  private List<String> growCommand(RbdVolume volume) {
+    var mapping = probe.mapping(volume).orElse(null);
+    var mounted = mapping == null ? null : mapping.fileSystem();
+    if (mapping == null || mounted == null) {
+      return List.of();
+    }
+    var mountPoint = mapping.mountPoint().orElseThrow();
+    return switch (mounted.type()) {
+      case "ext3", "ext4" -> List.of("resize2fs", mapping.device());
+      case "xfs" -> List.of("xfs_growfs", "-d", mountPoint);
+      case "btrfs" -> List.of("btrfs", "filesystem", "resize", "max", mountPoint);
+      default -> List.of();
+    };
+  }
+
+  void shrink(Change.ShrinkVolume change) throws StorageSystemException {
+    var volume = builder.requireWritable(change.volume());
+    PlanBuilder.checkSize(change.sizeBytes());
+    if (change.sizeBytes() >= volume.sizeBytes()) {
+      builder.note("'%s' is already at or below this size", volume.name());
+      return;
+    }
+    probe.checkNotInUse(volume);
+    shrink(volume, change.sizeBytes());
+    builder.expect(
+        "'%s' has %s instead of %s",
+        volume.name(), HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(volume.sizeBytes()));
+  }
+
+  void shrink(RbdVolume image, long sizeBytes) throws StorageSystemException {
+    builder.step(
+        "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
+        CephStep.Action.SHRINK,
+        image,
+        sizeBytes,
+        builder
+            .client()
+            .rbd(
+                "resize",
+                "--no-progress",
+                "--allow-shrink",
+                "--size",
+                sizeBytes + "B",
+                image.spec()));
+  }
+
+  void raiseQuota(Change.ExtendPoolData change) throws StorageSystemException {
+    var namespace = builder.listing().namespace();
+    var pool = namespace.pool();
+    if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
+      throw new Unsupported(
+          "%s has no quota to raise; its capacity depends on its pool and the OSDs"
+              .formatted(namespace.spec()));
+    }
+    var to = HumanFormat.bytes(change.sizeBytes());
+    if (change.sizeBytes() <= pool.quotaBytes()) {
+      builder.note("the quota of %s is already %s", pool.name(), HumanFormat.bytes(pool.quotaBytes()));
+      return;
+    }
+    builder.step(
+        "raise the quota of %s from %s to %s"
+            .formatted(pool.name(), HumanFormat.bytes(pool.quotaBytes()), to),
+        new CephStep(
+            CephStep.Action.REPEATABLE,
+            List.of(builder.target("")),
+            "",
+            "",
+            builder
+                .client()
+                .ceph(
+                    "osd",
+                    "pool",
+                    "set-quota",
+                    pool.name(),
+                    "max_bytes",
+                    Long.toString(change.sizeBytes())),
+            List.of()));
+    builder.expect("%s can store %s, if the OSDs have enough free space", pool.name(), to);
+  }
+
+  void trim(Change.Trim change) throws StorageSystemException {
+    var volume = builder.requireWritable(change.volume());
+    var mountPoint = probe.mountPoint(volume);
+    if (mountPoint.isPresent()) {
+      builder.step(
+          "trim the file system at %s".formatted(mountPoint.get()),
+          CephStep.Action.REPEATABLE,
+          volume,
+          "",
+          List.of("fstrim", mountPoint.get()));
+    } else {
+      probe.checkNotInUse(volume);
+      builder.step(
+          "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
+          CephStep.Action.REPEATABLE,
+          volume,
+          "",
+          builder.client().rbd("sparsify", "--no-progress", volume.spec()));
+      builder.note(
+          "to reclaim free blocks that are not zeroed, run fstrim where the file system is"
+              + " mounted");
+    }
+    builder.expect("'%s' releases the unused space that no snapshot references", volume.name());
+  }
+}

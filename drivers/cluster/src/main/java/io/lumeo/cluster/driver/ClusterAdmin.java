@@ -1,0 +1,351 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.backup.BackupKind;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.backup.BackupSummary;
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.files.FileRecovery;
+import io.lumeo.cluster.network.NodeRestClient;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterTopology;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.PlanBuilder;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/// Administrative operations on a cluster, available as an [extension][StorageSystem#extension] of
+/// its storage system. A change returns once the masters have committed it; [#status] shows the
+/// resulting background work.
+///
+/// All methods throw [StorageSystemException.Unreachable] if there is no leader, except [#status] and
+/// [#node], which need only one master. Thread-safe.
+public final class ClusterAdmin {
+  private static final Duration ADD_DISKS_TIMEOUT = Duration.ofMinutes(2);
+
+  private final MasterConnection masters;
+
+  ClusterAdmin(MasterConnection masters) {
+    this.masters = masters;
+  }
+
+  /// Returns the admin interface of a system.
+  ///
+  /// @throws StorageSystemException.Unsupported if it is not a cluster
+  public static ClusterAdmin of(StorageSystem system) throws StorageSystemException {
+    return system
+        .extension(ClusterAdmin.class)
+        .orElseThrow(() ->
+            new StorageSystemException.Unsupported(
+                "%s is not a cluster".formatted(system.name())));
+  }
+
+  /// Returns the cluster status.
+  ///
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public ClusterView status() throws StorageSystemException {
+    return ClusterView.of(masters.status());
+  }
+
+  /// One node.
+  ///
+  /// @throws StorageSystemException.NotFound if there is none of that name
+  public NodeView node(String name) throws StorageSystemException {
+    return status().node(name);
+  }
+
+  /// Returns the extent table of the volume or snapshot with this UUID.
+  ///
+  /// @throws StorageSystemException.NotFound if it does not exist
+  public List<ExtentView> extents(String volume) throws StorageSystemException {
+    return masters.extents(volume).stream().map(ExtentView::of).toList();
+  }
+
+  /// Returns up to 10,000 extents of a volume that have no available replica.
+  ///
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public List<ExtentView> unreadable(String volume) throws StorageSystemException {
+    return masters
+        .call("list the unreadable extents", new AdminRequest.ListUnreadableExtents(volume))
+        .extents()
+        .stream()
+        .map(ExtentView::of)
+        .toList();
+  }
+
+  /// Makes a volume usable without the given [#unreadable] extents, and returns them. The caller
+  /// must ensure that their datanodes, if down, are really stopped.
+  ///
+  /// @param discard whether they read as zeroes from now on; otherwise reads fail until a replica
+  ///     returns
+  /// @throws StorageSystemException.Refused if the volume is in use, or one of the extents has a replica
+  ///     again
+  public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
+      throws StorageSystemException {
+    for (var pids :
+        extents.stream()
+            .map(ExtentView::pid)
+            .gather(Gatherers.windowFixed(AdminRequest.Salvage.MAX_PIDS))
+            .toList()) {
+      masters.call("salvage the volume", new AdminRequest.Salvage(volume, pids, discard));
+    }
+    return extents;
+  }
+
+  /// Creates a single-use join token for this role.
+  ///
+  /// @throws StorageSystemException.InvalidArgument if `validFor` is not positive
+  public String createToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException {
+    if (!validFor.isPositive()) {
+      throw new StorageSystemException.InvalidArgument(
+          "the token lifetime must be positive, such as 1h");
+    }
+    return masters.withClient(
+        "create a token",
+        client -> {
+          var token = JoinToken.create(client.credentials());
+          client.call(new AdminRequest.AddToken(token.secretHash(), role, validFor));
+          return token.toString();
+        });
+  }
+
+  /// Starts or ends maintenance or decommissioning, and returns the updated datanode.
+  ///
+  /// @throws StorageSystemException.NotFound if the node does not exist
+  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
+  public NodeView setMode(String node, NodeMode mode) throws StorageSystemException {
+    requireDatanode(node);
+    masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
+    return node(node);
+  }
+
+  /// Removes a node, revokes its certificate, and returns its last state.
+  ///
+  /// @throws StorageSystemException.Refused if data or the quorum would be lost
+  public NodeView remove(String node) throws StorageSystemException {
+    var action = "remove the node " + node;
+    var known = node(node);
+    if (known.role() == PeerIdentity.Role.MASTER) {
+      masters.call(action, new AdminRequest.RemoveMaster(node));
+    } else {
+      masters.call(action, new AdminRequest.RemoveNode(node));
+    }
+    masters.call(
+        "revoke the certificate of the removed node " + node,
+        new AdminRequest.Revoke(new PeerIdentity(known.role(), node)));
+    return known;
+  }
+
+  /// Revokes all certificates issued to `peer` so far, effective within seconds. The name can
+  /// rejoin with a new token.
+  ///
+  /// @throws StorageSystemException.NotFound if the node or administrator does not exist
+  /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a member
+  public void revoke(PeerIdentity peer) throws StorageSystemException {
+    var action = "revoke the certificate of " + peer.id();
+    var known = new LinkedHashSet<>(List.of(PeerIdentity.FIRST_ADMIN));
+    status().nodes().forEach(node -> known.add(new PeerIdentity(node.role(), node.name())));
+    masters
+        .call(action, new AdminRequest.ListEnrolledPeers(-1))
+        .enrolled()
+        .forEach(each -> known.add(each.peer()));
+    if (!known.contains(peer)) {
+      var names = known.stream().filter(it -> it.role() == peer.role()).map(PeerIdentity::id).toList();
+      throw new StorageSystemException.NotFound(
+          "%s does not exist in that role; known names: [%s]"
+              .formatted(peer.id(), String.join(", ", names)));
+    }
+    masters.call(action, new AdminRequest.Revoke(peer));
+  }
+
+  /// Adds a running master to the Raft group.
+  ///
+  /// @param address its request address, `host:port`
+  /// @param raftAddress its Raft address
+  /// @throws StorageSystemException if the leader is unreachable or rejects the change
+  public NodeView addMaster(String node, String address, String raftAddress) throws StorageSystemException {
+    masters.call(
+        "add the master " + node,
+        new AdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
+    return node(node);
+  }
+
+  /// Starts or stops moving replicas until the datanodes are evenly full.
+  ///
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public ClusterView rebalance(boolean running) throws StorageSystemException {
+    masters.call("start or stop the rebalance", new AdminRequest.Rebalance(running));
+    return status();
+  }
+
+  /// Limits the repair bandwidth per target datanode.
+  ///
+  /// @param bytesPerSecond 0 for no limit
+  /// @throws StorageSystemException.InvalidArgument if it is negative
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException {
+    if (bytesPerSecond < 0) {
+      throw new StorageSystemException.InvalidArgument("the limit must not be negative; use 0 for no limit");
+    }
+    masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
+    return status();
+  }
+
+  /// Runs a space accounting scan and waits for it.
+  ///
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public ClusterView scan() throws StorageSystemException {
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    return status();
+  }
+
+  /// Starts, stops or queries a datanode's scrub, and returns its progress.
+  ///
+  /// @throws StorageSystemException.NotFound if the node does not exist
+  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
+  public ScrubView scrub(String node, ScrubAction action) throws StorageSystemException {
+    requireDatanode(node);
+    var scrub =
+        masters.call(
+            "send the scrub request to %s".formatted(node), new AdminRequest.ScrubNode(node, action));
+    return new ScrubView(
+        node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
+  }
+
+  /// Adds the new disks in a running datanode's configuration file. If one fails to open, the
+  /// earlier ones stay in use and the error lists them.
+  ///
+  /// @throws StorageSystemException.InvalidArgument if the file or a directory is invalid; no disk is added
+  public AddedDisksView addDisks(String node) throws StorageSystemException {
+    var address = requireDatanode(node).address();
+    var response =
+        masters.withClient(
+            "add disks to " + node,
+            client ->
+                new NodeRestClient(client.credentials(), PeerIdentity.Role.DATANODE, address, ADD_DISKS_TIMEOUT)
+                    .post("/api/v1/disks"));
+    return new AddedDisksView(
+        node, names(response.get("added")), names(response.get("grown")), names(response.get("changed")));
+  }
+
+  /// Prepares a rolling upgrade to this program's version.
+  public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
+    return new RollingUpgrade(masters, settings);
+  }
+
+  /// Describes why the cluster has too few machines or zones for this erasure code; empty if it has
+  /// enough.
+  ///
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code) throws StorageSystemException {
+    return ClusterTopology.of(masters.status().datanodes()).placementWarning(code);
+  }
+
+  /// A task that uses the cluster's files.
+  @FunctionalInterface
+  public interface FileTask<T> {
+    /// Runs the task.
+    ///
+    /// @throws IOException if an I/O operation fails
+    /// @throws StorageSystemException if the task is rejected or fails
+    T run(ClusterFileStore files) throws IOException, StorageSystemException;
+  }
+
+  /// Runs a file task that connects directly to the datanodes.
+  ///
+  /// @param action the action, for error messages: `upload a.txt`
+  /// @throws StorageSystemException if a cluster request fails
+  /// @throws IOException only for failures outside the cluster
+  public <T> T withFiles(String action, FileTask<T> work) throws StorageSystemException, IOException {
+    try (var files = masters.withClient(action, ClusterFileStore::open)) {
+      return work.run(files);
+    } catch (ClusterException e) {
+      throw ClusterErrorMapper.of(action, e);
+    }
+  }
+
+  /// Lists a page of files without contacting datanodes.
+  ///
+  /// @param stale whether any master may respond; the page then indicates if it may be outdated
+  /// @throws StorageSystemException.Unreachable if no suitable master responds
+  public FilePage listFiles(FileQuery query, boolean stale) throws StorageSystemException {
+    return masters.withClient(
+        "list the files", client -> client.call(new FileRequest.ListFiles(query, stale)));
+  }
+
+  /// Converts a file operation failure to the storage model.
+  public static StorageSystemException failure(String action, IOException cause) {
+    return ClusterErrorMapper.of(action, cause);
+  }
+
+  /// Creates a backup; see [BackupLocation#create].
+  ///
+  /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
+  public BackupSummary backUp(BackupLocation location, BackupKind kind, ProgressMonitor progress)
+      throws StorageSystemException {
+    return masters.withClient("take a backup", client -> location.create(kind, client, progress));
+  }
+
+  /// Queries or advances a restore; see [AdminRequest.Restore].
+  ///
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public RestoreReport restore(List<String> without) throws StorageSystemException {
+    return masters.call("get the restore status", new AdminRequest.Restore(without));
+  }
+
+  /// Adopts orphan extents as a new volume and returns its UUID; see [AdminRequest.Adopt].
+  ///
+  /// @throws StorageSystemException if the name is invalid or the masters reject the request
+  public String adopt(String orphanId, String name, @Nullable String over) throws StorageSystemException {
+    PlanBuilder.checkPortableName(name);
+    var uuid = UUID.randomUUID().toString();
+    masters.call("adopt the orphan extents", new AdminRequest.Adopt(orphanId, uuid, name, over));
+    return uuid;
+  }
+
+  /// Recovers files; see [FileRecovery#run].
+  ///
+  /// @throws StorageSystemException if the recovery fails
+  public FileRecovery.Result recoverFiles(FileRecovery.Options options, ProgressMonitor progress)
+      throws StorageSystemException {
+    return masters.withClient("recover the files", client -> FileRecovery.run(client, options, progress));
+  }
+
+  /// Discards orphan extents and returns the updated report; see [AdminRequest.Discard].
+  ///
+  /// @throws StorageSystemException if the leader is unreachable or rejects the request
+  public RestoreReport discard(String orphanId) throws StorageSystemException {
+    masters.call("discard the orphan extents", new AdminRequest.Discard(orphanId));
+    return restore(List.of());
+  }
+
+  private static List<String> names(@Nullable Object json) {
+    return json instanceof List<?> names ? names.stream().map(String::valueOf).toList() : List.of();
+  }
+
+  private NodeView requireDatanode(String node) throws StorageSystemException {
+    var known = node(node);
+    if (known.role() != PeerIdentity.Role.DATANODE) {
+      throw new StorageSystemException.InvalidArgument(
+          "%s is not a datanode".formatted(node));
+    }
+    return known;
+  }
+}

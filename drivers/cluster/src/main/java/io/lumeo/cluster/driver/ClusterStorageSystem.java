@@ -1,0 +1,296 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The [StorageSystem] implementation for a cluster. Thread-safe.
+///
+/// Without a quorum, inventories come from any master and are [marked as stale][Inventory#isStale];
+/// plans never use stale data.
+final class ClusterStorageSystem implements StorageSystem {
+  /// Up to so many volumes, an inventory is one request to the masters.
+  private static final int CHEAP_INVENTORY_LIMIT = 1000;
+
+  private final String name;
+  private final Path credentials;
+  private final MasterConnection masters;
+  private final VolumeDataAccessor content;
+  private final ClusterChangeExecutor changes;
+  private final @Nullable VolumeInspector host;
+  private final Path state;
+  private final InstantSource clock;
+
+  /// The last inventory, for advice.
+  private volatile @Nullable ClusterScan lastScan;
+
+  private volatile boolean isCheap = true;
+
+  private record ClusterScan(ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
+
+  /// @param host inspects volumes; null if inspection is unsupported
+  /// @param state the directory for inspection locks
+  ClusterStorageSystem(
+      String name,
+      Path credentials,
+      @Nullable VolumeInspector host,
+      Path state,
+      InstantSource clock) {
+    this.name = name;
+    this.credentials = credentials;
+    this.masters = new MasterConnection(credentials);
+    this.content = new VolumeDataAccessor(masters);
+    this.changes = new ClusterChangeExecutor(name, masters, content);
+    this.host = host;
+    this.state = state;
+    this.clock = clock;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    return Optional.of(new ClusterAdmin(masters)).filter(type::isInstance).map(type::cast);
+  }
+
+  // --- inventory
+
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    return scan().inventory();
+  }
+
+  /// Also false while the masters are unreachable, since each request would block.
+  @Override
+  public boolean isInventoryCheap() {
+    return isCheap;
+  }
+
+  private ClusterScan scan() throws StorageSystemException {
+    var isQuick = false;
+    try {
+      var status = masters.status();
+      var volumes = masters.volumes(status.stale());
+      var byUuid = new HashMap<String, VolumeInfo>();
+      volumes.volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
+      var floating = FailoverSocketLink.find(credentials, status.gateways()).orElse(null);
+      var scan =
+          new ClusterScan(
+              status,
+              new ClusterInventoryMapper(status, floating).of(name, volumes, clock.instant()),
+              byUuid);
+      lastScan = scan;
+      isQuick = !status.stale() && byUuid.size() < CHEAP_INVENTORY_LIMIT;
+      return scan;
+    } finally {
+      isCheap = isQuick;
+    }
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+    var scan = scan();
+    var spaces =
+        spaces(scan.volumes().values()).stream()
+            .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
+    return ClusterHealthCheck.of(scan.status())
+        .result(
+            advisors.apply(scan.inventory()).withSnapshotSpace(spaces), UnreachableNodeProber.probe(scan.status()));
+  }
+
+  /// Returns only pool usage: volume usage changes with scans and is part of the inventory.
+  @Override
+  public List<UsageSample> usage() throws StorageSystemException {
+    return List.of(new ClusterInventoryMapper(masters.status()).usage());
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+    var scan = scan();
+    if (uuid.equals(scan.status().uuid())) {
+      return new ClusterInventoryMapper(scan.status()).details();
+    }
+    return ClusterInventoryMapper.details(catalog(scan).get(uuid));
+  }
+
+  private static VolumeLookup catalog(ClusterScan scan) {
+    return uuid -> Optional.ofNullable(scan.volumes().get(uuid));
+  }
+
+  private VolumeInfo volume(String uuid) throws StorageSystemException {
+    VolumeLookup live = masters::find;
+    return live.get(uuid);
+  }
+
+  // --- space
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    return spaces(masters.volumes(false).volumes());
+  }
+
+  private static List<SnapshotSpace> spaces(Collection<VolumeInfo> volumes) {
+    return volumes.stream()
+        .filter(volume -> volume.snapshot() && volume.uniqueBytes() >= 0)
+        .map(volume -> new SnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
+        .toList();
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    return masters.volumes(false).volumes().stream()
+        .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
+        .collect(Collectors.toMap(VolumeInfo::uuid, VolumeInfo::uniqueBytes));
+  }
+
+  @Override
+  public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
+    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    var explanation = masters.call("explain a volume", new AdminRequest.ExplainSpace(volume));
+    return SpaceExplanationMapper.of(explanation, masters.status().geometry());
+  }
+
+  // --- content
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+    return content.delta(volume(snapshot), base == null ? null : volume(base));
+  }
+
+  /// No client can write to a snapshot of a cluster.
+  @Override
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+    var found = volume(snapshot);
+    return found.snapshot() ? List.of(new VolumeRange(0, found.sizeBytes())) : List.of();
+  }
+
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    var found = volume(volume);
+    BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
+    return content.open(found, parts);
+  }
+
+  @Override
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+    if (host == null) {
+      throw new StorageSystemException.Unsupported(
+          "no host is available to inspect the volumes of this pool",
+          RemedyAction.MOUNT_VOLUME
+              .of()
+              .withInstruction("mount the snapshot with '{command}' and inspect it manually"));
+    }
+    return inspections().inspect(request, progress);
+  }
+
+  private CloneBasedInspector inspections() {
+    var inspector = Objects.requireNonNullElse(host, VolumeInspector.NONE);
+    return new CloneBasedInspector(
+        this,
+        (inspection, clone, request, progress) ->
+            content.serve(
+                clone, address -> inspector.inspect(inspection, address, request, progress)),
+        inspector::removeLeftover,
+        new PoolLockManager(state.resolve("locks").resolve(name)),
+        this::newPlanId);
+  }
+
+  // --- changes
+
+  private PlanId newPlanId() {
+    return PlanId.generate(clock.instant(), new SecureRandom());
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    return changes.plan(change, newPlanId());
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    var scan = lastScan;
+    if (scan == null) {
+      return StorageSystem.super.preview(change);
+    }
+    var pool = scan.inventory().pools().getFirst();
+    return new ClusterPlanner(
+            pool.uuid(), new ClusterPlanBuilder(newPlanId(), pool.sequence(), catalog(scan)))
+        .plan(change)
+        .plan(name, change, pool.uuid());
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return changes.apply(plan, progress);
+  }
+
+  /// Returns only the clones left by killed inspections. The locks are local; a clone that another
+  /// machine is inspecting is protected by its lease.
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    return unfinishedPlans(inventory());
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+    var idle =
+        seen.volumes().stream()
+            .filter(volume -> volume.tags().contains(VolumeTags.VERIFY) && !volume.open())
+            .map(volume -> new Change.Purge(volume.uuid()))
+            .collect(Collectors.<Change>toSet());
+    return idle.isEmpty() || seen.isStale()
+        ? List.of()
+        : inspections().leftovers().stream()
+            .filter(left -> idle.contains(left.plan().change()))
+            .toList();
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+    return inspections().removeLeftover(plan);
+  }
+}

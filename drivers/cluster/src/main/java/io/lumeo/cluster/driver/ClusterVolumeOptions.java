@@ -1,0 +1,74 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.VolumeOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Declares and parses the options of cluster volumes.
+final class ClusterVolumeOptions {
+  static final int DEFAULT_REPLICAS = 3;
+
+  private static final List<String> COUNTS = List.of("1", "2", "3");
+
+  private static final VolumeOption REPLICAS =
+      new VolumeOption(
+          VolumeOption.REPLICAS,
+          "Number of replicas",
+          COUNTS,
+          Integer.toString(DEFAULT_REPLICAS));
+  private static final VolumeOption MIN_REPLICAS =
+      new VolumeOption("min-replicas", "Minimum number of replicas required for writes", COUNTS, "1");
+  private static final VolumeOption THICK =
+      VolumeOption.flag("thick", "Reserve all space at creation");
+  private static final VolumeOption PINNED =
+      VolumeOption.flag("pinned", "Keep all data in the performance tier");
+  private static final VolumeOption PREFER_LOCAL =
+      new VolumeOption(
+          "prefer-local", "Host or datanode that should hold one replica", List.of(), "");
+
+  static final List<VolumeOption> ALL =
+      List.of(REPLICAS, MIN_REPLICAS, THICK, PINNED, PREFER_LOCAL);
+
+  private ClusterVolumeOptions() {}
+
+  /// Parses the options of a new volume.
+  static ClusterVolumeChange.Options parse(Map<String, String> given) throws StorageSystemException {
+    VolumeOption.check(ALL, given);
+    var local = PREFER_LOCAL.valueIn(given);
+    return new ClusterVolumeChange.Options(
+        Integer.parseInt(REPLICAS.valueIn(given)),
+        Integer.parseInt(MIN_REPLICAS.valueIn(given)),
+        Boolean.parseBoolean(THICK.valueIn(given)),
+        local.isEmpty() ? null : local,
+        Boolean.parseBoolean(PINNED.valueIn(given)));
+  }
+
+  /// Whether a clone is thick; null to inherit from its source. No other option can differ, because
+  /// the extents are shared.
+  static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageSystemException {
+    VolumeOption.check(List.of(THICK), given);
+    return given.isEmpty() ? null : Boolean.valueOf(THICK.valueIn(given));
+  }
+
+  /// Formats options in command-line syntax: `replicas=2,thick`.
+  static String format(ClusterVolumeChange.Options options) {
+    var parts = new ArrayList<>(List.of(REPLICAS.name() + "=" + options.replicas()));
+    if (options.minReplicas() > 1) {
+      parts.add(MIN_REPLICAS.name() + "=" + options.minReplicas());
+    }
+    if (options.thick()) {
+      parts.add(THICK.name());
+    }
+    if (options.pinned()) {
+      parts.add(PINNED.name());
+    }
+    if (options.preferLocal() != null) {
+      parts.add(PREFER_LOCAL.name() + "=" + options.preferLocal());
+    }
+    return String.join(",", parts);
+  }
+}

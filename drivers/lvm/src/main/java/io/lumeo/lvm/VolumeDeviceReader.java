@@ -1,0 +1,34 @@
+package io.lumeo.lvm;
+
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.lvm.report.DeviceMapperUuid;
+import io.lumeo.storage.StorageSystemException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Maps kernel device numbers to volumes and pools, since I/O statistics are per device.
+public final class VolumeDeviceReader {
+
+  /// The query command.
+  public static final HostCommand COMMAND = DeviceMapperUuid.listing("major,minor");
+
+  private VolumeDeviceReader() {}
+
+  /// Lists the active volumes and thin pools.
+  ///
+  /// @return uuids by device number, such as `253:7`
+  /// @throws StorageSystemException if the host or its device mapper does not respond
+  public static Map<String, String> read(CommandRunner commands) throws StorageSystemException {
+    var devices = new HashMap<String, String>();
+    DeviceMapperUuid.list(new HostCommandRunner(commands), COMMAND)
+        .forEach((number, uuid) -> {
+          // Lower layers see the same requests again, so they are not counted.
+          if (List.of("", "tpool").contains(uuid.layer())) {
+            devices.put(number, uuid.volume());
+          }
+        });
+    return devices;
+  }
+}

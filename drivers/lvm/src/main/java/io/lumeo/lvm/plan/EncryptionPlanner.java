@@ -1,0 +1,244 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.lvm.inventory.CryptMapping;
+import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change.Lock;
+import io.lumeo.storage.plan.Change.Unlock;
+import io.lumeo.storage.plan.ExecutablePlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Plans that encrypt volumes with LUKS2, unlock and lock them.
+///
+/// A key is a file on the host, read there by `cryptsetup`. Lumeo knows only its path and stores
+/// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
+/// header, and so the tag.
+public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  public static final String TOOL = "cryptsetup";
+
+  /// The LUKS2 header, which reduces the usable size.
+  private static final long HEADER_BYTES = 16L << 20;
+
+  static void check(LvmPlanContext context, long sizeBytes, String keyFile) throws StorageSystemException {
+    LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);
+    LvmNameValidator.checkKeyFile(keyFile);
+    if (sizeBytes <= HEADER_BYTES) {
+      throw new Refused(
+          "an encrypted volume must be larger than its %s header"
+              .formatted(HumanFormat.bytes(HEADER_BYTES)));
+    }
+  }
+
+  /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
+  /// are never encrypted: that would destroy their data.
+  void encrypt(String name, StepCondition.CreatedVolumeKind kind, String keyFile) {
+    var full = context.qualify(name);
+    var format = new ArrayList<>(List.of(TOOL, "luksFormat", "--type", "luks2", "--batch-mode"));
+    format.addAll(List.of("--key-file", keyFile, context.device(name)));
+    var encryption =
+        LvmStep.of(
+                "encrypt %s".formatted(full),
+                format,
+                new StepCondition.Encrypted(context.groupUuid(), name))
+            .withPreconditions(context.createdCondition(name, kind), new StepCondition.Blank(context.groupUuid(), name))
+            .asHarmless();
+    boolean isThin = kind == StepCondition.CreatedVolumeKind.THIN;
+    builder
+        .step(encryption)
+        .step(unlockStep(name, isThin, keyFile))
+        .expect("%s", describeMapping(name))
+        .note("the data on %s cannot be recovered without the key; keep a backup of the key"
+            + " elsewhere", full);
+  }
+
+  private String describeMapping(String name) {
+    return "the decrypted content of %s is available at %s"
+        .formatted(
+            context.qualify(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
+  }
+
+  /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
+  /// elsewhere they would only reveal the empty blocks to a thief.
+  private LvmStep unlockStep(String name, boolean isThin, String keyFile) {
+    var device = CryptMapping.nameFor(context.groupName(), name);
+    return LvmStep.of(
+            "unlock %s".formatted(context.qualify(name)),
+            openCommand(context.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
+            new StepCondition.Unlocked(context.groupUuid(), name, true))
+        .withUndo(closeCommand(device));
+  }
+
+  /// The command that unlocks a device as `/dev/mapper/NAME`.
+  ///
+  /// @param option an additional option, or empty
+  public static List<String> openCommand(String device, String keyFile, String name, String option) {
+    var arguments = new ArrayList<>(List.of(TOOL, "open", "--type", "luks"));
+    if (!option.isEmpty()) {
+      arguments.add(option);
+    }
+    arguments.addAll(List.of("--key-file", keyFile, device, name));
+    return arguments;
+  }
+
+  public static List<String> closeCommand(String name) {
+    return List.of(TOOL, "close", name);
+  }
+
+  ExecutablePlan<LvmStep> unlock(Unlock change) throws StorageSystemException {
+    var volume = context.volume(change.volume());
+    var content = requireEncrypted(volume);
+    var known = VolumeTags.keyFileIn(volume.tags());
+    var keyFile = keyFile(volume, change.keyFile(), known);
+    var unlocked = content.unlocked();
+    builder.affects(volume);
+    if (unlocked != null && known.equals(Optional.of(keyFile))) {
+      return builder.noChange(
+          "%s is already unlocked as %s".formatted(volume.fullName(), unlocked.path()));
+    }
+    if (unlocked == null) {
+      builder
+          .step(unlockStep(volume.name(), volume.isThin(), keyFile))
+          .expect("%s", describeMapping(volume.name()));
+    } else {
+      var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
+      test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
+      builder.step(
+          LvmStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
+    }
+    return known.equals(Optional.of(keyFile)) ? builder.build() : recordKeyFile(volume, keyFile, known);
+  }
+
+  private ExecutablePlan<LvmStep> recordKeyFile(LogicalVolumeRow volume, String keyFile, Optional<String> known) {
+    var add = new TreeSet<>(List.of(VolumeTags.keyFile(keyFile)));
+    var remove = new TreeSet<>(known.map(VolumeTags::keyFile).stream().toList());
+    return builder
+        .backUp()
+        .step(LvmVolumePlanner.tagStep(volume, volume.name(), add, remove))
+        .expect("the key file path is stored in a tag of %s", volume.fullName())
+        .build();
+  }
+
+  private static String keyFile(LogicalVolumeRow volume, @Nullable String named, Optional<String> known)
+      throws Refused {
+    if (named != null) {
+      LvmNameValidator.checkKeyFile(named);
+    }
+    return Optional.ofNullable(named)
+        .or(() -> known)
+        .orElseThrow(() ->
+            new Refused(
+                "the key file of %s is unknown; specify it once with --key-file FILE"
+                    .formatted(volume.fullName())));
+  }
+
+  /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
+  /// host, so the tag of any copy of the same volume is used.
+  ///
+  /// @throws StorageSystemException.Unsupported if no key file is recorded
+  public static String keyFileOf(LvmPlanContext context, LogicalVolumeRow snapshot)
+      throws StorageSystemException.Unsupported {
+    var origin = snapshot.originUuid();
+    return VolumeTags.keyFileIn(snapshot.tags())
+        .or(() ->
+            context.group().volumes().stream()
+                .filter(volume -> volume.uuid().equals(origin) || isCopyOf(origin, volume))
+                .flatMap(volume -> VolumeTags.keyFileIn(volume.tags()).stream())
+                .findFirst())
+        .orElseThrow(() ->
+            new StorageSystemException.Unsupported(
+                "cannot inspect %s: it is encrypted and its key file is unknown"
+                    .formatted(snapshot.fullName()),
+                RemedyAction.UNLOCK_VOLUME
+                    .of(
+                        snapshot.origin().isEmpty()
+                            ? snapshot.fullName()
+                            : context.qualify(snapshot.origin()),
+                        "FILE")
+                    .withInstruction("run: {command}")));
+  }
+
+  private static boolean isCopyOf(String origin, LogicalVolumeRow volume) {
+    return VolumeTags.copySourceIn(volume.tags()).isPresent()
+        && VolumeTags.originIn(volume.tags()).filter(origin::equals).isPresent();
+  }
+
+  ExecutablePlan<LvmStep> lock(Lock change) throws StorageSystemException {
+    var volume = context.volume(change.volume());
+    var content = requireEncrypted(volume);
+    var unlocked = content.unlocked();
+    builder.affects(volume);
+    if (unlocked == null) {
+      return builder.noChange("%s is already locked".formatted(volume.fullName()));
+    }
+    if (content.mounted()) {
+      throw new Busy(
+          "%s is mounted at %s; unmount it first"
+              .formatted(volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
+    }
+    var step =
+        LvmStep.of(
+            "lock %s".formatted(volume.fullName()),
+            closeCommand(unlocked.name()),
+            new StepCondition.Unlocked(context.groupUuid(), volume.name(), false));
+    var keyFile = VolumeTags.keyFileIn(volume.tags());
+    return builder
+        .step(
+            keyFile.isEmpty()
+                ? step
+                : step.withUndo(
+                    openCommand(
+                        context.device(volume.name()),
+                        keyFile.get(),
+                        unlocked.name(),
+                        unlocked.discards() ? "--allow-discards" : "")))
+        .expect("%s is unreadable without its key", volume.fullName())
+        .build();
+  }
+
+  private VolumeContent requireEncrypted(LogicalVolumeRow volume) throws StorageSystemException {
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireNotPool(volume);
+    LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);
+    if (!volume.active()) {
+      throw new Refused("%s is inactive; activate it first".formatted(volume.fullName()));
+    }
+    var content = context.content(volume);
+    if (!content.isEncrypted()) {
+      throw new Refused("%s is not encrypted".formatted(volume.fullName()));
+    }
+    return content;
+  }
+
+  /// The step that resizes the dm-crypt mapping to fill its volume.
+  ///
+  /// @throws Refused if that needs a key and none is known
+  static LvmStep resizeStep(LogicalVolumeRow volume, CryptMapping unlocked) throws Refused {
+    var arguments = new ArrayList<>(List.of(TOOL, "resize"));
+    var keyFile = VolumeTags.keyFileIn(volume.tags());
+    if (keyFile.isPresent()) {
+      arguments.addAll(List.of("--key-file", keyFile.get()));
+    } else if (unlocked.requiresKey()) {
+      throw new Refused(
+          "%s is encrypted and cannot be extended without its key".formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName(), "FILE")
+              .withInstruction("specify the key file: {command}"));
+    }
+    arguments.add(unlocked.name());
+    return LvmStep.on(
+        volume,
+        "resize %s to fill %s".formatted(unlocked.path(), volume.fullName()),
+        arguments,
+        new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()));
+  }
+}

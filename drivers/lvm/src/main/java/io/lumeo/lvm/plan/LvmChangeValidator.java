@@ -1,0 +1,559 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.lvm.health.LvmHealthEvaluator;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.lvm.report.DmTargetStatus;
+import io.lumeo.lvm.report.DmTargetStatus.ThinPool;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.naming.VolumeTags;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/// Safety checks for plans. Each rejects a change that is known to lose data or to fail halfway in
+/// LVM.
+public final class LvmChangeValidator {
+  /// The maximum pool metadata size from lvmthin(7): 15.8125 GiB.
+  public static final long MAX_METADATA_BYTES = 16_978_542_592L;
+
+  static final long MIN_METADATA_BYTES = 2L << 20;
+
+  /// The free metadata that LVM requires for a new thin volume, or a quarter of the total if that
+  /// is less.
+  private static final long METADATA_HEADROOM_BYTES = 4L << 20;
+
+  /// Segment types that grow by appending extents on a known number of devices.
+  private static final Pattern EXTENDABLE =
+      Pattern.compile("linear|striped|mirror|thin|raid(?:[014]|[56](?:_.*)?|10(?:_near)?)");
+
+  private LvmChangeValidator() {}
+
+  // --- groups
+
+  static void requireWritable(LvmHostState host, LvmReport.VolumeGroup group) throws Refused {
+    var row = group.group();
+    var name = row.name();
+    if (host.report().groups().stream().filter(g -> g.group().name().equals(name)).count() > 1) {
+      throw new Refused(
+          ("two volume groups are named %s, and LVM cannot distinguish them; rename one:"
+              + " vgrename %s NEWNAME")
+              .formatted(name, row.uuid()));
+    }
+    if (row.exported()) {
+      throw new Refused("volume group %s is exported; run vgimport first".formatted(name));
+    }
+    if (row.partial()) {
+      throw new Refused(
+          "volume group %s is missing %d of its devices; reattach them first"
+              .formatted(name, Math.max(1, row.missingDevices())));
+    }
+    if (row.shared()) {
+      throw new Refused(
+          "volume group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
+    }
+    if (LvmHealthEvaluator.isForeign(row, host.settings().systemId())) {
+      throw new Refused(
+          "volume group %s belongs to host %s; change it there"
+              .formatted(name, HumanFormat.sanitize(row.systemId())));
+    }
+    requireNoDuplicates(host, group.devices());
+    if (!row.attributes().writable()) {
+      throw new Refused("volume group %s is read-only; run vgchange -p rw first".formatted(name));
+    }
+  }
+
+  /// LVM refuses to write the metadata of such devices, as it may have chosen the copy.
+  static void requireNoDuplicates(LvmHostState host, List<PhysicalVolumeRow> devices) throws Refused {
+    for (var warning : LvmWarning.parseAll(host.report().messages())) {
+      for (var device : devices) {
+        if (warning.kind() == LvmWarning.Kind.DUPLICATE && warning.detail().equals(device.uuid())) {
+          throw new Refused(
+              "%s and %s are the same physical volume, and LVM may have chosen the wrong one; detach the copy, or hide it from LVM"
+                  .formatted(device.path(), warning.subject()));
+        }
+      }
+    }
+  }
+
+  /// `vgimportclone` assigns new uuids to a cloned volume group and its devices, but not to its
+  /// volumes.
+  static void requireUniqueUuid(String uuid, List<LvmReport.VolumeGroup> groups) throws Refused {
+    if (groups.size() > 1) {
+      throw new Refused(
+          ("%s and %s are clones of one volume group, so %s is ambiguous; deactivate and"
+              + " vgexport the unused one")
+              .formatted(
+                  groups.get(0).group().name(),
+                  groups.get(1).group().name(),
+                  HumanFormat.sanitize(uuid)));
+    }
+  }
+
+  static void checkGroupName(String name) throws Refused {
+    if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
+      throw new Refused(
+          "invalid volume group name '%s'".formatted(HumanFormat.sanitize(name)));
+    }
+  }
+
+  static void requireGroupDevice(LvmPlanContext context, String path) throws Refused {
+    LvmNameValidator.checkDevice(path);
+    var device = context.group().device(path);
+    if (device.isEmpty()) {
+      throw new Refused(
+          "%s is not a device of volume group %s; add it first".formatted(path, context.groupName()));
+    }
+    if (!device.get().allocatable()) {
+      throw new Refused(
+          "cannot allocate extents on %s: it is missing or not allocatable".formatted(path));
+    }
+  }
+
+  /// LVM would allocate extents beyond the end of the device.
+  static void requireNoShrunkDevice(LvmReport.VolumeGroup group) throws Refused {
+    for (var device : group.devices()) {
+      if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
+        throw new Refused(
+            ("%s has shrunk, so volume group %s counts space that does not exist; restore"
+                + " the device's original size")
+                .formatted(device.path(), group.group().name()));
+      }
+    }
+  }
+
+  static void requireBlankDevice(String path, VolumeContent content) throws Refused {
+    if (content.ambivalent() || !content.type().isEmpty()) {
+      throw new Refused(
+          "%s contains %s; if its data is not needed, erase it with wipefs -a"
+              .formatted(
+                  path,
+                  content.ambivalent() ? "multiple signatures" : "a " + content.type()));
+    }
+    if (content.mounted()) {
+      throw new Refused("%s is mounted; unmount it first".formatted(path));
+    }
+  }
+
+  // --- volumes
+
+  /// Checks that a volume can be changed directly.
+  ///
+  /// @throws Refused if it is hidden or private
+  public static void requireVisible(LogicalVolumeRow volume) throws Refused {
+    if (volume.hidden() || volume.role().contains("private")) {
+      throw new Refused(
+          "cannot change %s: it is part of another volume or is being merged"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  static void requireStable(LogicalVolumeRow volume) throws Refused {
+    if (volume.converting()) {
+      throw new Refused(
+          "%s is being converted; wait until lvs shows that the conversion has finished".formatted(volume.fullName()));
+    }
+    if (hasMerge(volume)) {
+      throw new Refused(
+          "%s has a pending or running merge".formatted(volume.fullName()),
+          RemedyAction.ACTIVATE_VOLUME
+              .of(volume.fullName())
+              .withInstruction("to complete the merge, unmount it and run: {command}"));
+    }
+    if (volume.mergeFailed()) {
+      throw new Refused(
+          "a merge into %s has failed; check the kernel log before changing it"
+              .formatted(volume.fullName()));
+    }
+    if (volume.suspended().isYes()) {
+      throw new Refused(
+          "%s is suspended and all access blocks; find the cause, then run dmsetup resume"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// Whether a merge into the volume is pending or running. For thin volumes, only `lv_attr` shows
+  /// this.
+  static boolean hasMerge(LogicalVolumeRow volume) {
+    return volume.merging() || volume.attributes().isMergingOrigin();
+  }
+
+  static void requireNotInUse(LogicalVolumeRow volume) throws Busy {
+    if (volume.open().isYes()) {
+      boolean isEncrypted = VolumeTags.keyFileIn(volume.tags()).isPresent();
+      throw new Busy(
+          "%s is in use".formatted(volume.fullName()),
+          isEncrypted
+              ? RemedyAction.LOCK_VOLUME
+                  .of(volume.fullName())
+                  .withInstruction("unmount it and lock it: {command}")
+              : Remedy.manual("unmount it and stop the processes that have it open"));
+    }
+  }
+
+  /// Checks that a volume can be replicated. A delta omits data outside the pool, but an external
+  /// origin shows through the holes of a volume and of all its snapshots.
+  ///
+  /// @throws Refused if it is hidden or a pool
+  /// @throws Unsupported if it is not thin or has an external origin
+  public static void requireCopyable(LvmPlanContext context, LogicalVolumeRow volume)
+      throws Refused, Unsupported {
+    requireVisible(volume);
+    requireNotPool(volume);
+    if (!volume.isThin()) {
+      throw new Unsupported(
+          ("%s is not thin, and changes are tracked only for thin snapshots; copy its files"
+              + " instead")
+              .formatted(volume.fullName()));
+    }
+    var origin = context.group().volume(volume.origin());
+    while (origin.isPresent()) {
+      if (!origin.get().poolUuid().equals(volume.poolUuid())) {
+        throw new Unsupported(
+            "%s depends on external origin %s, which is not transferred; copy that first"
+                .formatted(volume.fullName(), origin.get().fullName()));
+      }
+      origin = context.group().volume(origin.get().origin());
+    }
+  }
+
+  /// Checks that a volume is not a thin pool.
+  ///
+  /// @throws Refused if it is one
+  public static void requireNotPool(LogicalVolumeRow volume) throws Refused {
+    if (volume.isThinPool()) {
+      throw new Refused(
+          "%s is a thin pool, not a volume"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  static void requireThinPool(LogicalVolumeRow volume) throws Refused {
+    if (!volume.isThinPool()) {
+      throw new Refused("%s is not a thin pool".formatted(volume.fullName()));
+    }
+  }
+
+  static void requireManaged(LogicalVolumeRow volume) throws Refused {
+    if (!volume.tags().contains(VolumeTags.MANAGED)) {
+      throw new Refused(
+          "cannot remove %s: it was not created by Lumeo (no tag %s)"
+              .formatted(volume.fullName(), VolumeTags.MANAGED));
+    }
+  }
+
+  static void requireNoClassicSnapshots(LvmPlanContext context, LogicalVolumeRow volume) throws Refused {
+    var snapshots = context.classicSnapshotsOf(volume);
+    if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
+      throw new Refused(
+          "%s has classic snapshots, which would be removed with it; remove them first"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// LVM refuses this only after the plan's first steps have been done.
+  static void checkOnlineExtension(LvmPlanContext context, LogicalVolumeRow volume) throws Refused {
+    boolean hasSnapshots =
+        volume.hasClassicSnapshots() || !context.classicSnapshotsOf(volume).isEmpty();
+    if (hasSnapshots && volume.active()) {
+      throw new Refused(
+          ("cannot extend %s while it is active and has classic snapshots; remove the"
+              + " snapshots or deactivate it")
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// A volume with the allocation policy `contiguous` can only use the free extents directly after
+  /// it.
+  static void checkContiguousSpace(LvmPlanContext context, LogicalVolumeRow volume, ExtentRequirement demand)
+      throws OutOfSpace {
+    boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
+    var adjacentFree = isContiguous ? context.freeExtentsAfter(volume) : OptionalLong.empty();
+    if (adjacentFree.isPresent() && demand.physicalExtents() > adjacentFree.getAsLong()) {
+      long free = adjacentFree.getAsLong();
+      throw new OutOfSpace(
+          ("%s must be contiguous, but only %s of the required %s is free after it; change"
+              + " the policy: lvchange --alloc normal %s")
+              .formatted(
+                  volume.fullName(),
+                  context.formatSize(free),
+                  context.formatSize(demand.physicalExtents()),
+                  volume.fullName()),
+          (demand.physicalExtents() - free) * context.extentBytes());
+    }
+  }
+
+  /// Compares in extents, so that a size that was rounded up can be requested again.
+  static void requireNoShrink(LvmPlanContext context, String name, long nowBytes, long wantedBytes)
+      throws Refused {
+    if (context.extents(wantedBytes) < context.extents(nowBytes)) {
+      throw new Refused(
+          "%s is %s and cannot be shrunk, because that would lose data"
+              .formatted(name, HumanFormat.bytes(nowBytes)));
+    }
+  }
+
+  static void requireExtendable(String name, LvmSegmentRow last) throws Unsupported {
+    if (!EXTENDABLE.matcher(last.type()).matches()) {
+      throw new Unsupported(
+          "%s has type %s, which Lumeo cannot extend; use lvextend"
+              .formatted(name, HumanFormat.sanitize(last.type())));
+    }
+  }
+
+  // --- snapshots
+
+  /// Checks that a snapshot is valid.
+  ///
+  /// @throws Refused if it has overflowed
+  public static void requireValidSnapshot(LogicalVolumeRow snapshot) throws Refused {
+    if (snapshot.snapshotInvalid()) {
+      throw new Refused(
+          "snapshot %s has overflowed and its content is permanently lost; remove it"
+              .formatted(snapshot.fullName()));
+    }
+  }
+
+  static void rejectStoreForThin(LogicalVolumeRow origin) throws Refused {
+    if (origin.isThin()) {
+      throw new Refused(
+          ("%s is thin, and a store size would create a slow classic snapshot that can"
+              + " overflow; omit the store size")
+              .formatted(origin.fullName()));
+    }
+  }
+
+  static void checkClassicOrigin(LogicalVolumeRow origin) throws Refused {
+    if (origin.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot, which LVM cannot snapshot"
+              .formatted(origin.fullName()));
+    }
+    if (origin.layout().contains("cache") && origin.layout().contains("pool")) {
+      throw new Refused("%s is a cache pool, not a volume".formatted(origin.fullName()));
+    }
+  }
+
+  static void requireNotCachedThin(LvmPlanContext context, LogicalVolumeRow origin) throws Unsupported {
+    if (origin.isCached() && context.group().uncached(origin).isThin()) {
+      throw new Unsupported(
+          ("%1$s is a cached thin volume, which does not support thin snapshots; cache its"
+              + " pool instead, after running: lvconvert --uncache %1$s")
+              .formatted(origin.fullName()));
+    }
+  }
+
+  /// Older LVM versions fail halfway, report that the cache needs repair, and leave the store
+  /// behind.
+  static void checkCacheSnapshotSupport(LvmPlanContext context, LogicalVolumeRow origin) throws Unsupported {
+    var version = context.inputs().version();
+    if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
+      throw new Unsupported(
+          ("%s is cached with --cachevol, which LVM %s cannot snapshot; cache it with"
+              + " --cachepool, or upgrade LVM to 2.03.24")
+              .formatted(origin.fullName(), version));
+    }
+  }
+
+  static void requireSnapshotOf(LogicalVolumeRow snapshot, LogicalVolumeRow volume) throws Refused {
+    boolean sharesStorage =
+        snapshot.isClassicSnapshot()
+            ? snapshot.origin().equals(volume.name())
+            : snapshot.isThin() && snapshot.poolUuid().equals(volume.poolUuid());
+    if (!sharesStorage
+        || !snapshot.originUuid().equals(volume.uuid())
+        || VolumeTags.isIncompleteCopy(snapshot.tags())) {
+      throw new Refused(
+          "%s is not known to be a snapshot of %s; clone it instead"
+              .formatted(snapshot.fullName(), volume.fullName()));
+    }
+  }
+
+  /// LVM merges a damaged classic snapshot without complaint, which destroys the origin.
+  static void requireIntactStore(LogicalVolumeRow snapshot) throws Refused {
+    requireValidSnapshot(snapshot);
+    if (!snapshot.isClassicSnapshot() || snapshot.hasIntactStore()) {
+      return;
+    }
+    throw new Refused(
+        snapshot.active()
+            ? "the store of %s is full or truncated, and merging it could destroy its origin; copy the readable files out of it instead"
+                .formatted(snapshot.fullName())
+            : "%s is inactive, so its store cannot be checked; activate its origin first"
+                .formatted(snapshot.fullName()));
+  }
+
+  /// `lvremove` also removes the thin volumes that read through a volume.
+  static void requireNotExternalOrigin(LogicalVolumeRow volume) throws Refused {
+    if (volume.role().contains("extthinorigin")) {
+      throw new Refused(
+          "%s is the external origin of other volumes, which would be removed with it; remove them first"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  // --- thin pools
+
+  /// LVM records the deletion of a thin volume even if the pool rejects it. Their transaction ids
+  /// then differ, and no volume of the pool can be activated.
+  static void checkPoolAllowsDeletion(LvmPlanContext context, LogicalVolumeRow volume) throws Refused {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      requireHealthyPool(context.host(), pool.get());
+    }
+  }
+
+  /// Checks that a thin pool accepts changes.
+  ///
+  /// @throws Refused if it has failed, needs a check, is read-only or has a transaction id mismatch
+  public static void requireHealthyPool(LvmHostState host, LogicalVolumeRow pool) throws Refused {
+    requireExtendableMetadata(host, pool);
+    var kernel = host.status().get(pool.uuid());
+    if (pool.healthStatus().equals("metadata_read_only")
+        || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
+      throw new Refused(
+          ("the metadata of %s is read-only because it is full or could not be written;"
+              + " extend it, or deactivate and repair the pool")
+              .formatted(pool.fullName()));
+    }
+    if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
+      checkTransactionId(pool, running);
+    }
+  }
+
+  /// LVM and the kernel each count thin volume creations and deletions. A mismatch means that one
+  /// is stale, as after `vgcfgrestore`.
+  private static void checkTransactionId(LogicalVolumeRow pool, ThinPool running) throws Refused {
+    for (var segment : pool.segments()) {
+      var recorded = segment.transactionId();
+      if (recorded.isPresent() && recorded.getAsLong() != running.transactionId()) {
+        throw new Refused(
+            ("%s has transaction id %d, but LVM expects %d and will reject changes; if this"
+                + " persists, restore the matching metadata: vgcfgrestore --list %s")
+                .formatted(
+                    pool.fullName(), running.transactionId(), recorded.getAsLong(), pool.group()));
+      }
+    }
+  }
+
+  /// Allows read-only metadata, since extending it may be the fix.
+  static void requireExtendableMetadata(LvmHostState host, LogicalVolumeRow pool) throws Refused {
+    var kernel = host.status().get(pool.uuid());
+    if (host.needsCheck(pool)) {
+      throw new Refused(
+          "the metadata of %s must be checked before any change; deactivate and repair the pool"
+              .formatted(pool.fullName()));
+    }
+    if (kernel instanceof DmTargetStatus.Failed || pool.healthStatus().equals("failed")) {
+      throw new Refused(
+          "%s has failed; deactivate it and repair its metadata"
+              .formatted(pool.fullName()));
+    }
+  }
+
+  static void requireInactivePool(LvmPlanContext context, LogicalVolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
+      boolean inside = volume.pool().equals(pool.name()) || volume.uuid().equals(pool.uuid());
+      if (inside && volume.active()) {
+        throw new Refused(
+            "cannot repair the pool while %s is active; unmount and deactivate it"
+                .formatted(volume.fullName()));
+      }
+    }
+  }
+
+  /// Each repair sets the old metadata aside; a second would pass off the first repair's result as
+  /// the original.
+  static void requireNoPriorRepair(LvmPlanContext context, LogicalVolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
+      if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
+        throw new Refused(
+            ("%s was repaired before, and %s holds its old metadata; compare both with"
+                + " thin_dump before repairing again")
+                .formatted(pool.fullName(), volume.fullName()));
+      }
+    }
+  }
+
+  /// Anticipates LVM's own refusal of a new thin volume or snapshot: see `pool_below_threshold` of
+  /// lvm2.
+  static void checkPoolAcceptsVolume(LvmPlanContext context, LogicalVolumeRow pool) throws Refused, OutOfSpace {
+    requireHealthyPool(context.host(), pool);
+    if (context.host().isUsedExternally(pool)) {
+      throw new Refused(
+          "another program, such as containerd or Docker, keeps its own thin devices in %s, and LVM's would collide with them; use another pool"
+              .formatted(pool.fullName()));
+    }
+    int threshold =
+        context.host().settings().ruleFor(pool, context.group().group()).thresholdPercent();
+    double data = pool.dataPercent().orElse(0);
+    double metadata = pool.metadataPercent().orElse(0);
+    if (pool.healthStatus().equals("out_of_data") || data >= 100) {
+      throw new OutOfSpace(
+          "%s is out of data space; extend the pool first".formatted(pool.fullName()), 1);
+    }
+    if (data > threshold) {
+      throw new OutOfSpace(
+          ("%s is %.1f %% full, above LVM's threshold of %d %% for new thin volumes; extend"
+              + " the pool first")
+              .formatted(pool.fullName(), data, threshold),
+          1);
+    }
+    double free = pool.metadataBytes() * (100 - metadata) / 100;
+    double wanted = Math.min(pool.metadataBytes() / 4.0, METADATA_HEADROOM_BYTES);
+    if (metadata > threshold || (pool.metadataPercent().isPresent() && free < wanted)) {
+      throw new OutOfSpace(
+          "the metadata of %s is %.1f %% full, too full for a new thin volume; extend it first"
+              .formatted(pool.fullName(), metadata),
+          1);
+    }
+  }
+
+  /// Applies [#checkPoolAcceptsVolume] to the pool of a volume, if it is thin.
+  static void checkPoolAcceptsSnapshot(LvmPlanContext context, LogicalVolumeRow volume)
+      throws Refused, OutOfSpace {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      checkPoolAcceptsVolume(context, pool.get());
+    }
+  }
+
+  static void checkMetadataSize(long bytes) throws Refused {
+    if (bytes < MIN_METADATA_BYTES || bytes > MAX_METADATA_BYTES) {
+      throw new Refused(
+          "the pool metadata size must be between %s and %s, not %s"
+              .formatted(
+                  HumanFormat.bytes(MIN_METADATA_BYTES),
+                  HumanFormat.bytes(MAX_METADATA_BYTES),
+                  HumanFormat.bytes(bytes)));
+    }
+  }
+
+  static void checkChunkSize(long bytes) throws Refused {
+    if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
+      throw new Refused(
+          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s".formatted(HumanFormat.bytes(bytes)));
+    }
+  }
+
+  // --- file systems
+
+  static void requireTool(PlanInputs inputs, String tool, String packageName) throws Unsupported {
+    if (inputs.missingTools().contains(tool)) {
+      throw new Unsupported(
+          "%s is not installed on the host; install %s first"
+              .formatted(tool, packageName));
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmDriverConfig;
+import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.TrashPlanner;
+import java.util.Optional;
+import java.util.Set;
+
+/// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
+/// give the same steps, so a plan is validated before its first step by replanning.
+///
+/// It delegates to [LvmSnapshotPlanner], [SnapshotCopyPlanner], [RollbackPlanner], [LvmVolumePlanner], [EncryptionPlanner],
+/// [VolumeGrowthPlanner], [ThinPoolPlanner], [VolumeGroupPlanner], [MaintenancePlanner], [TrashPlanner].
+public record LvmPlanner(String system, LvmDriverConfig rules) {
+  /// Plans a change.
+  ///
+  /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not exist, or
+  ///     space is insufficient
+  public ExecutablePlan<LvmStep> plan(LvmHostState host, PlanInputs inputs, Change change, PlanId id)
+      throws StorageSystemException {
+    var context = context(host, inputs, change.subject(), id);
+    var builder = new LvmPlanBuilder(system, context, change);
+    var snapshots = new LvmSnapshotPlanner(context, builder);
+    var volumes = new LvmVolumePlanner(context, builder);
+    var copies = new SnapshotCopyPlanner(context, builder);
+    var encryption = new EncryptionPlanner(context, builder);
+    var growth = new VolumeGrowthPlanner(context, builder);
+    var pools = new ThinPoolPlanner(context, builder);
+    var groups = new VolumeGroupPlanner(context, builder);
+    var trash = new TrashPlanner<>(builder);
+    if (!(change instanceof Change.CreateSnapshots)) { // unsupported, and may span groups
+      builder.checkNoIncompleteCopy(change);
+    }
+    VolumeOption.checkNone(change);
+    return switch (change) {
+      case Change.CreateSnapshot c -> snapshots.create(c);
+      case Change.CreateClone c when c.setsQuota() -> throw noQuotas();
+      case Change.CreateClone c -> snapshots.createClone(c);
+      case Change.ExtendSnapshotStore c -> snapshots.extendStore(c);
+      case Change.RollBack c -> new RollbackPlanner(context, builder).rollBack(c);
+      case Change.CreateVolume c when c.setsQuota() -> throw noQuotas();
+      case Change.CreateVolume c when c.externalOrigin() != null ->
+          throw new Unsupported(
+              "LVM cannot use a file as an external origin; create the volume and copy the"
+                  + " file into it");
+      case Change.CreateVolume c -> volumes.create(c);
+      case Change.BeginCopy c -> copies.begin(c);
+      case Change.SealCopy c -> copies.seal(c.volume(), false);
+      case Change.CompleteCopy c -> copies.seal(c.volume(), true);
+      case Change.Activate c -> volumes.activate(c);
+      case Change.Unlock c -> encryption.unlock(c);
+      case Change.Lock c -> encryption.lock(c);
+      case Change.Rename c -> builder.rename(c).build();
+      case Change.SetTags c -> builder.setTags(c).build();
+      case Change.ExtendVolume c -> growth.extend(c);
+      case Change.GrowFileSystem c -> growth.growFileSystem(c);
+      case Change.Trim c -> growth.trim(c);
+      case Change.CreateThinPool c -> pools.create(c);
+      case Change.ExtendPoolData c -> pools.extendData(c);
+      case Change.ExtendPoolMetadata c -> pools.extendMetadata(c);
+      case Change.RepairPoolMetadata c -> pools.repair(c);
+      case Change.SetDiscards c -> pools.setDiscards(c);
+      case Change.SetErrorIfNoSpace c -> pools.setErrorIfNoSpace(c);
+      case Change.SetAutoExtend c -> pools.setAutoExtend(c);
+      case Change.AddDevices c -> groups.addDevices(c);
+      case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
+      case Change.Maintain c -> new MaintenancePlanner(context, builder).plan(c);
+      case Change.Trash c -> trash.trash(c).build();
+      case Change.RestoreFromTrash c -> trash.restore(c).build();
+      case Change.Purge c -> trash.purge(c).build();
+      case Change.Delete c -> trash.delete(c).build();
+      case Change.CreateSnapshots _ ->
+          throw new Unsupported(
+              "LVM cannot take multiple snapshots atomically; take them one by one");
+      case Change.SetQuota _ -> throw noQuotas();
+      case Change.ShrinkVolume _ ->
+          throw new Unsupported(
+              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs");
+      case Change.SetPoolOptions _ ->
+          throw new Unsupported(
+              "LVM pools do not support these options; set discards, the behavior when"
+                  + " full and auto-extension individually");
+      case Change.SendPoolMessage _ ->
+          throw new Unsupported(
+              "pool messages would bypass LVM; use the volume and snapshot commands");
+    };
+  }
+
+  /// Returns the context of the volume group that is or contains the object with this uuid.
+  ///
+  /// @throws StorageSystemException if there is none, or it may not be changed
+  public LvmPlanContext context(LvmHostState host, PlanInputs inputs, String uuid, PlanId id)
+      throws StorageSystemException {
+    var group = group(host, uuid).orElseThrow(() -> LvmPlanContext.volumeNotFound(uuid));
+    LvmChangeValidator.checkGroupName(group.group().name());
+    LvmChangeValidator.requireWritable(host, group);
+    return new LvmPlanContext(host, inputs, rules, id, group);
+  }
+
+  private static Unsupported noQuotas() {
+    return new Unsupported(
+        "LVM has no quotas; use the volume's size to limit its usage");
+  }
+
+  /// Returns the volume group that is or contains the object with this uuid.
+  ///
+  /// @throws StorageSystemException.Refused if several match
+  public static Optional<LvmReport.VolumeGroup> group(LvmHostState host, String uuid) throws StorageSystemException {
+    var groups =
+        host.report().groups().stream()
+            .filter(group ->
+                group.group().uuid().equals(uuid)
+                    || group.volumes().stream().anyMatch(volume -> volume.uuid().equals(uuid)))
+            .toList();
+    var usable = groups.stream().filter(group -> !group.group().exported()).toList();
+    LvmChangeValidator.requireUniqueUuid(uuid, usable);
+    return (usable.isEmpty() ? groups : usable).stream().findFirst();
+  }
+
+  /// Whether a change depends on LVM's configuration: the autoextend threshold or the profile
+  /// directory.
+  public static boolean dependsOnSettings(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot _,
+          Change.CreateClone _,
+          Change.CreateVolume _,
+          Change.BeginCopy _,
+          Change.RollBack _,
+          Change.SetAutoExtend _ ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// The volumes whose content must be probed to plan a change.
+  public static Set<String> volumesToProbe(Change change) {
+    return switch (change) {
+      case Change.ExtendVolume c -> Set.of(c.volume());
+      case Change.GrowFileSystem c -> Set.of(c.volume());
+      case Change.Trim c -> Set.of(c.volume());
+      case Change.Unlock c -> Set.of(c.volume());
+      case Change.Lock c -> Set.of(c.volume());
+      default -> Set.of();
+    };
+  }
+}

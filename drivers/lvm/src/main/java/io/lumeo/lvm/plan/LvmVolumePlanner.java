@@ -1,0 +1,249 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change.Activate;
+import io.lumeo.storage.plan.Change.CreateVolume;
+import io.lumeo.storage.plan.ExecutablePlan;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Plans that create and activate volumes, and the steps that other plans share.
+record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  ExecutablePlan<LvmStep> create(CreateVolume change) throws StorageSystemException {
+    var tags = builder.newVolume(change.name(), change.tags()).tags();
+    if (change.sizeBytes() <= 0) {
+      throw new Refused("the volume size must be positive");
+    }
+    if (change.keyFile() != null) {
+      EncryptionPlanner.check(context, change.sizeBytes(), change.keyFile());
+      tags.add(VolumeTags.keyFile(change.keyFile()));
+    }
+    long extents = context.extents(change.sizeBytes());
+    if (extents * context.extentBytes() != change.sizeBytes()) {
+      builder.note("rounded up to whole extents: %s", context.formatSize(extents));
+    }
+    builder.backUp();
+    return change.pool().equals(context.groupUuid())
+        ? createThick(change, extents, tags)
+        : createThin(change, extents, tags);
+  }
+
+  private ExecutablePlan<LvmStep> createThick(CreateVolume change, long extents, Set<String> tags)
+      throws StorageSystemException {
+    context.checkFreeSpace(extents, List.of());
+    // -y wipes stale signatures in the allocated space without prompting.
+    var arguments =
+        new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
+    arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, tags));
+    arguments.add(context.groupName());
+    return addCreationSteps(change, StepCondition.CreatedVolumeKind.THICK, arguments)
+        .expect("a volume %s of %s", context.qualify(change.name()), context.formatSize(extents))
+        .expect("%s: %d extents taken", context.groupName(), extents)
+        .build();
+  }
+
+  private ExecutablePlan<LvmStep> createThin(CreateVolume change, long extents, Set<String> tags)
+      throws StorageSystemException {
+    var pool = context.volume(change.pool());
+    LvmChangeValidator.requireThinPool(pool);
+    LvmChangeValidator.checkPoolAcceptsVolume(context, pool);
+    var arguments =
+        new ArrayList<>(
+            List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
+    arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, tags));
+    arguments.add(pool.fullName());
+    return addCreationSteps(change, StepCondition.CreatedVolumeKind.THIN, arguments)
+        .expect(
+            "a thin volume %s of %s in %s",
+            context.qualify(change.name()), context.formatSize(extents), pool.fullName())
+        .note("space is allocated on write; monitor the pool's usage")
+        .build();
+  }
+
+  private LvmPlanBuilder addCreationSteps(CreateVolume change, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+    builder.step(createStep(context, change.name(), kind, arguments));
+    if (change.keyFile() != null) {
+      new EncryptionPlanner(context, builder).encrypt(change.name(), kind, change.keyFile());
+    }
+    return builder;
+  }
+
+  /// The `lvcreate` step of any new volume, snapshot or pool.
+  static LvmStep createStep(
+      LvmPlanContext context, String title, String name, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+    return LvmStep.of(title, LvmCommand.of("lvcreate", arguments), context.createdCondition(name, kind))
+        .withPreconditions(new StepCondition.NameFree(context.groupUuid(), name))
+        .withUndo(LvmCommand.of("lvremove", "-y", context.qualify(name)));
+  }
+
+  static LvmStep createStep(
+      LvmPlanContext context, String name, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+    return createStep(
+        context, "create volume %s".formatted(context.qualify(name)), name, kind, arguments);
+  }
+
+  ExecutablePlan<LvmStep> activate(Activate change) throws StorageSystemException {
+    var volume = context.volume(change.volume());
+    LvmChangeValidator.requireVisible(volume);
+    builder.affects(volume);
+    if (change.active() && LvmChangeValidator.hasMerge(volume)) {
+      return completeMerge(volume);
+    }
+    if (volume.active() == change.active()) {
+      return builder.noChange(
+          "%s is already %s".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
+    }
+    if (LvmChangeValidator.hasMerge(volume)) {
+      builder.backUp(); // deactivation can complete the merge
+    }
+    return change.active()
+        ? builder.step(activateStep(volume, volume.name())).build()
+        : deactivate(volume);
+  }
+
+  private ExecutablePlan<LvmStep> completeMerge(LogicalVolumeRow volume) throws StorageSystemException {
+    LvmChangeValidator.requireNotInUse(volume);
+    var snapshot =
+        context.group().volumes().stream()
+            .filter(other -> other.hidden() && other.origin().equals(volume.name()))
+            .findFirst()
+            .orElseThrow(() ->
+                new Refused(
+                    "a merge into %s is in progress; wait for it to finish"
+                        .formatted(volume.fullName())));
+    LvmChangeValidator.checkPoolAllowsDeletion(context, volume);
+    if (!snapshot.mergeFailed()) {
+      LvmChangeValidator.requireValidSnapshot(snapshot);
+    }
+    builder.backUp().expect("%s has the content of %s", volume.fullName(), snapshot.fullName());
+    if (volume.active()) {
+      builder.step(snapshot.isThin() ? thinMerge(volume, snapshot) : beginMerge(volume));
+    } else {
+      // Activation starts the merge, which deactivation does not undo.
+      builder.step(activateStep(volume, volume.name()).withUndo(List.of()));
+    }
+    return snapshot.isThin() ? builder.build() : builder.step(awaitMerge(volume, snapshot)).build();
+  }
+
+  private static LvmStep thinMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
+    return LvmStep.of(
+            "complete the merge into %s".formatted(volume.fullName()),
+            refresh(volume),
+            new StepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
+        .withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmStep.LONG_TIMEOUT);
+  }
+
+  private static List<String> refresh(LogicalVolumeRow volume) {
+    return LvmCommand.of("lvchange", "--refresh", volume.fullName());
+  }
+
+  /// Starts merging a classic snapshot. The merge continues after the command exits.
+  private static LvmStep beginMerge(LogicalVolumeRow volume) {
+    return LvmStep.of(
+            "begin the merge into %s".formatted(volume.fullName()),
+            refresh(volume),
+            new StepCondition.CommandSucceeded())
+        .withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmStep.LONG_TIMEOUT);
+  }
+
+  /// Runs lvmpolld's merge polling in the foreground. Concurrent pollers are harmless: the first to
+  /// see the merge end removes the snapshot.
+  private static LvmStep awaitMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
+    return LvmStep.of(
+            "wait until %s is merged".formatted(snapshot.fullName()),
+            LvmCommand.of("lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
+            new StepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
+        .withTimeout(LvmStep.LONG_TIMEOUT);
+  }
+
+  /// Without `-K`, LVM reports success but leaves a volume with the skip flag inactive.
+  static LvmStep activateStep(LogicalVolumeRow volume, String name) {
+    var full = volume.group() + "/" + name;
+    return LvmStep.of(
+            "activate %s".formatted(full),
+            LvmCommand.of("lvchange", "-ay", "-K", full),
+            new StepCondition.Active(volume.uuid(), full, true))
+        .withPreconditions(new StepCondition.Named(volume.uuid(), name))
+        .withUndo(LvmCommand.of("lvchange", "-an", full));
+  }
+
+  static LvmStep deactivateStep(LogicalVolumeRow volume, String name) {
+    var full = volume.group() + "/" + name;
+    return LvmStep.of(
+            "deactivate %s".formatted(full),
+            LvmCommand.of("lvchange", "-an", full),
+            new StepCondition.Active(volume.uuid(), full, false))
+        .withPreconditions(
+            new StepCondition.Named(volume.uuid(), name), new StepCondition.NotInUse(volume.uuid(), full))
+        .withUndo(LvmCommand.of("lvchange", "-ay", "-K", full));
+  }
+
+  private ExecutablePlan<LvmStep> deactivate(LogicalVolumeRow volume) throws StorageSystemException {
+    if (volume.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot, and deactivating it would also deactivate its origin"
+              .formatted(volume.fullName()));
+    }
+    LvmChangeValidator.requireNotPool(volume);
+    LvmChangeValidator.requireNotInUse(volume);
+    for (var snapshot : context.classicSnapshotsOf(volume)) {
+      LvmChangeValidator.requireNotInUse(snapshot);
+      builder.note("its snapshot %s is also deactivated", snapshot.fullName());
+    }
+    return builder.step(deactivateStep(volume, volume.name())).build();
+  }
+
+  static LvmStep renameStep(LvmPlanContext context, LogicalVolumeRow volume, String newName) {
+    return LvmStep.of(
+            "rename %s to %s".formatted(volume.fullName(), newName),
+            LvmCommand.of("lvrename", context.groupName(), volume.name(), newName),
+            new StepCondition.Named(volume.uuid(), newName))
+        .withPreconditions(
+            new StepCondition.Named(volume.uuid(), volume.name()),
+            new StepCondition.NameFree(context.groupUuid(), newName))
+        .withUndo(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
+  }
+
+  /// The step that changes tags. `name` is the volume's name when the step runs.
+  static LvmStep tagStep(
+      LogicalVolumeRow volume, String name, SortedSet<String> add, SortedSet<String> remove) {
+    var full = volume.group() + "/" + name;
+    return LvmStep.of(
+            "change the tags of %s".formatted(full),
+            LvmCommand.of("lvchange", tagOptions(add, remove, full)),
+            new StepCondition.Tagged(volume.uuid(), full, add, remove))
+        .withPreconditions(new StepCondition.Named(volume.uuid(), name))
+        .withUndo(LvmCommand.of("lvchange", tagOptions(remove, add, full)));
+  }
+
+  static List<String> tagOptions(
+      Collection<String> add, Collection<String> remove, String fullName) {
+    var arguments = new ArrayList<String>();
+    remove.forEach(tag -> arguments.addAll(List.of("--deltag", tag)));
+    add.forEach(tag -> arguments.addAll(List.of("--addtag", tag)));
+    arguments.add(fullName);
+    return arguments;
+  }
+
+  static LvmStep removeStep(LogicalVolumeRow volume) {
+    return LvmStep.of(
+            "permanently remove %s".formatted(volume.fullName()),
+            LvmCommand.of("lvremove", "-y", volume.fullName()),
+            new StepCondition.Absent(volume.uuid(), volume.fullName()))
+        .withPreconditions(
+            new StepCondition.Named(volume.uuid(), volume.name()),
+            new StepCondition.TaggedOnly(
+                volume.uuid(), volume.fullName(), new TreeSet<>(volume.tags())),
+            new StepCondition.NotInUse(volume.uuid(), volume.fullName()));
+  }
+}

@@ -1,0 +1,248 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change.RollBack;
+import io.lumeo.storage.plan.ExecutablePlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Plans the rollback of a volume to a snapshot.
+///
+/// LVM's merge consumes the snapshot, and for thin volumes it works only once: afterwards LVM has
+/// forgotten the origin of all other snapshots. So a thin volume is replaced by a new snapshot of
+/// the snapshot, which takes over its name, tags and
+/// [identity][io.lumeo.lvm.inventory.VolumeUuidResolver]. A merge is used where it is possible and
+/// does more: it needs no free space, and can wait for a volume that is in use.
+public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  private static final String MERGING_NAME = "lumeo-merge-";
+  private static final String REPLACEMENT_NAME = "lumeo-rollback-";
+
+  ExecutablePlan<LvmStep> rollBack(RollBack change) throws StorageSystemException {
+    var volume = context.volume(change.volume());
+    var snapshot = context.volume(change.snapshot());
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireVisible(snapshot);
+    LvmChangeValidator.requireStable(volume);
+    LvmChangeValidator.requireStable(snapshot);
+    VolumeTags.checkNotInTrash(volume.tags());
+    LvmChangeValidator.requireSnapshotOf(snapshot, volume);
+    if (volume.isThinSnapshot() && volume.readOnly()) {
+      throw new Refused(
+          "cannot roll back %s: it is a read-only snapshot; clone it instead"
+              .formatted(volume.fullName()));
+    }
+    checkNoLeftoverReplacement(volume);
+    LvmChangeValidator.requireIntactStore(snapshot);
+    LvmChangeValidator.checkPoolAllowsDeletion(context, volume);
+    LvmChangeValidator.requireNotInUse(snapshot);
+    if (!change.keepSnapshot()) {
+      builder.checkNotHeld(snapshot.uuid());
+    }
+    builder.affects(volume).backUp();
+    if (change.safetySnapshot() != null) {
+      addSafetySnapshot(volume, snapshot, change.safetySnapshot());
+    }
+    if (snapshot.isThin()) {
+      checkNoDependents(volume);
+      recordOrigins(volume, change);
+    }
+    if (shouldMerge(volume, snapshot, change)) {
+      checkNoDependents(snapshot);
+      merge(volume, snapshot, change.keepSnapshot() ? preserveSnapshot(snapshot) : snapshot.name());
+    } else {
+      replace(volume, snapshot);
+      if (!change.keepSnapshot()) {
+        checkNoDependents(snapshot);
+        builder.step(LvmVolumePlanner.removeStep(snapshot));
+      }
+    }
+    return builder.expect("%s has the content of %s", volume.fullName(), snapshot.fullName()).build();
+  }
+
+  private static boolean shouldMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot, RollBack change) {
+    return snapshot.origin().equals(volume.name())
+        && (!snapshot.isThin() || !change.keepSnapshot() || volume.open().isYes());
+  }
+
+  /// The replacement of an interrupted rollback would take over the volume's identity.
+  private void checkNoLeftoverReplacement(LogicalVolumeRow volume) throws Refused {
+    for (var other : context.group().volumes()) {
+      if (!other.uuid().equals(volume.uuid())
+          && other.tags().contains(VolumeTags.identity(volume.uuid()))) {
+        throw new Refused(
+            "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove"
+                .formatted(other.fullName()));
+      }
+    }
+  }
+
+  private void checkNoDependents(LogicalVolumeRow removed) throws Refused {
+    LvmChangeValidator.requireNoClassicSnapshots(context, removed);
+    LvmChangeValidator.requireNotExternalOrigin(removed);
+  }
+
+  /// Tags the snapshots that other programs took, before LVM forgets their origin.
+  private void recordOrigins(LogicalVolumeRow volume, RollBack change) {
+    var tag = new TreeSet<>(List.of(VolumeTags.origin(volume.uuid())));
+    for (var other : context.group().volumes()) {
+      boolean stays = change.keepSnapshot() || !other.uuid().equals(change.snapshot());
+      if (stays && other.originUuid().equals(volume.uuid()) && !other.tags().containsAll(tag)) {
+        builder.step(LvmVolumePlanner.tagStep(other, other.name(), tag, new TreeSet<>()));
+      }
+    }
+  }
+
+  private void addSafetySnapshot(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String name) throws StorageSystemException {
+    var naming = builder.newSnapshot(volume.uuid(), name, List.of());
+    if (snapshot.isThin()) {
+      LvmChangeValidator.checkPoolAcceptsSnapshot(context, volume);
+      builder.frozenStep(LvmSnapshotPlanner.thinSnapshotStep(context, volume.name(), naming, false, true));
+    } else {
+      // The merge overwrites only the chunks that the snapshot holds, so a store of equal size
+      // suffices.
+      long extents = context.extents(snapshot.sizeBytes());
+      context.checkFreeSpace(extents, List.of());
+      LvmSnapshotPlanner.warnIfAmbiguousAtBoot(context, builder, volume);
+      builder.frozenStep(LvmSnapshotPlanner.classicSnapshotStep(context, volume, naming, extents, false));
+    }
+    builder.expect(
+        "%s preserves the current content of %s", context.qualify(naming.storedName()), volume.fullName());
+  }
+
+  /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
+  private String preserveSnapshot(LogicalVolumeRow snapshot) throws StorageSystemException {
+    if (!snapshot.isThin()) {
+      throw new Refused(
+          ("cannot keep classic snapshot %s because the merge consumes it; roll back"
+              + " without keeping it, or copy it manually first")
+              .formatted(snapshot.fullName()));
+    }
+    var merging = MERGING_NAME + context.id().shortId();
+    builder.reserveName(merging);
+    LvmChangeValidator.checkPoolAcceptsSnapshot(context, snapshot);
+    builder
+        .step(
+            LvmStep.on(
+                    snapshot,
+                    "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
+                    LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
+                    new StepCondition.Named(snapshot.uuid(), merging))
+                .withUndo(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
+        .step(replacementStep(snapshot, merging, snapshot.name(), snapshot.active()))
+        .expect("%s is kept as an identical new snapshot", snapshot.fullName());
+    return merging;
+  }
+
+  private void merge(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String merging) {
+    builder.step(
+        LvmStep.of(
+                "merge %s into %s".formatted(context.qualify(merging), volume.fullName()),
+                LvmCommand.of("lvconvert", "--merge", "-i", "1", context.qualify(merging)),
+                new StepCondition.Merging(context.groupUuid(), merging))
+            .withPreconditions(
+                new StepCondition.Named(snapshot.uuid(), merging),
+                new StepCondition.NotInUse(snapshot.uuid(), context.qualify(merging)),
+                new StepCondition.Restorable(snapshot.uuid(), context.qualify(merging)))
+            .withTimeout(LvmStep.LONG_TIMEOUT));
+    if (volume.open().isYes()) {
+      builder.note(
+          "%s is in use, so the rollback is deferred: %s",
+          volume.fullName(), pendingMergeMessage(volume.fullName()));
+    }
+    builder.note("a merge cannot be stopped or undone; other snapshots of the volume are kept");
+  }
+
+  /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
+  /// that undoing the plan loses no write.
+  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot) throws StorageSystemException {
+    var name = volume.fullName();
+    var temporary = REPLACEMENT_NAME + context.id().shortId();
+    LvmChangeValidator.requireNotInUse(volume);
+    LvmChangeValidator.checkPoolAcceptsSnapshot(context, snapshot);
+    builder.reserveName(temporary);
+    var named = new StepCondition.Named(volume.uuid(), volume.name());
+    var replaced = new StepCondition.Named(volume.uuid(), temporary);
+    builder
+        .step(
+            replacementStep(volume, snapshot.name(), temporary, false)
+                .withPreconditions(new StepCondition.Named(snapshot.uuid(), snapshot.name())))
+        .step(
+            LvmStep.of(
+                    "discard the current content of %s".formatted(name),
+                    LvmCommand.of("lvremove", "-y", name),
+                    new StepCondition.Removed(volume.lvmUuid(), name))
+                .withPreconditions(
+                    named,
+                    context.createdCondition(temporary, StepCondition.CreatedVolumeKind.THIN),
+                    new StepCondition.NotInUse(volume.uuid(), name),
+                    new StepCondition.Restorable(snapshot.uuid(), snapshot.fullName()))
+                .withTimeout(LvmStep.LONG_TIMEOUT))
+        .step(
+            LvmStep.of(
+                    "rename %s to %s".formatted(context.qualify(temporary), volume.name()),
+                    LvmCommand.of("lvrename", context.groupName(), temporary, volume.name()),
+                    named)
+                .withPreconditions(replaced))
+        .note(
+            "%s gets a new LV UUID, and LVM's defaults for read-ahead, device number and autoactivation",
+            name);
+    if (!volume.skipsActivation()) {
+      builder.step(
+          LvmStep.on(
+              volume,
+              "clear the activation skip flag of " + name,
+              LvmCommand.of("lvchange", "-kn", name),
+              new StepCondition.CommandSucceeded()));
+    }
+    if (volume.active()) {
+      builder.step(LvmVolumePlanner.activateStep(volume, volume.name()));
+    }
+  }
+
+  /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
+  private LvmStep replacementStep(LogicalVolumeRow predecessor, String source, String name, boolean active) {
+    var arguments = new ArrayList<>(List.of("-s"));
+    arguments.addAll(LvmSnapshotPlanner.activationSkipOptions(active));
+    if (predecessor.readOnly()) {
+      arguments.add("-pr");
+    }
+    arguments.addAll(List.of("-n", name));
+    arguments.addAll(
+        LvmVolumePlanner.tagOptions(inheritedTags(predecessor), List.of(), context.qualify(source)));
+    return LvmVolumePlanner.createStep(
+        context,
+        "take the thin snapshot %s".formatted(context.qualify(name)),
+        name,
+        StepCondition.CreatedVolumeKind.THIN,
+        arguments);
+  }
+
+  private SortedSet<String> inheritedTags(LogicalVolumeRow predecessor) {
+    var tags = new TreeSet<>(predecessor.tags());
+    tags.removeIf(tag -> VolumeTags.planIdIn(List.of(tag)).isPresent());
+    tags.add(VolumeTags.planTag(context.id()));
+    tags.add(VolumeTags.identity(predecessor.uuid()));
+    if (!predecessor.originUuid().isEmpty()) {
+      tags.add(VolumeTags.origin(predecessor.originUuid()));
+    }
+    predecessor.sequence().map(VolumeTags::sequence).ifPresent(tags::add);
+    var createdAt = predecessor.createdAt();
+    if (createdAt != null) {
+      tags.add(VolumeTags.created(createdAt));
+    }
+    return tags;
+  }
+
+  /// Returns instructions for completing a deferred merge.
+  public static String pendingMergeMessage(String volume) {
+    return "the merge into %s waits until %s is not in use: unmount it, then run: %s"
+        .formatted(volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());
+  }
+}

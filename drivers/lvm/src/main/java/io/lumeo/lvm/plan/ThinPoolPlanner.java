@@ -1,0 +1,491 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.inventory.VolumeUsageCalculator;
+import io.lumeo.lvm.plan.StepCondition.CreatedVolumeKind;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change.CreateThinPool;
+import io.lumeo.storage.plan.Change.ExtendPoolData;
+import io.lumeo.storage.plan.Change.ExtendPoolMetadata;
+import io.lumeo.storage.plan.Change.RepairPoolMetadata;
+import io.lumeo.storage.plan.Change.SetDiscards;
+import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
+import io.lumeo.storage.plan.Change.SetAutoExtend;
+import io.lumeo.storage.plan.ExecutablePlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Plans for thin pools: data, metadata and its repair spare, options and autoextend.
+record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  /// LVM's estimate of metadata per chunk.
+  private static final long METADATA_BYTES_PER_CHUNK = 64;
+
+  /// Beyond this LVM chooses larger chunks instead of more metadata.
+  private static final long DEFAULT_METADATA_LIMIT_BYTES = 128L << 20;
+
+  private static final long MIN_CHUNK_BYTES = 64L << 10;
+  private static final long MAX_CHUNK_BYTES = 1L << 30;
+  private static final Set<String> DISCARDS = Set.of("ignore", "nopassdown", "passdown");
+
+  /// A profile under which LVM never extends, whatever the host's settings say.
+  private static final String NEVER_EXTEND_PROFILE = "lumeo-never";
+
+  /// LVM's suffix for a pool's metadata from before a repair.
+  static final String OLD_METADATA = "_meta0";
+
+  /// A text dump is several times larger than the metadata.
+  private static final long MAX_DUMP_BYTES = 256L << 20;
+
+  ExecutablePlan<LvmStep> create(CreateThinPool change) throws StorageSystemException {
+    builder.reserveName(change.name());
+
+    if (change.dataBytes() <= 0) {
+      throw new Refused("the pool size must be positive");
+    }
+    long chunk = chunkBytes(change);
+    LvmChangeValidator.checkChunkSize(chunk);
+    long data = context.extents(change.dataBytes());
+    long metadata = metadataExtents(change, chunk);
+    long spare = Math.max(0, metadata - context.spareExtents());
+    context.checkFreeSpace(data, change.dataDevices());
+    context.checkFreeSpace(metadata, change.metadataDevices());
+    context.checkFreeSpace(data + metadata + spare, List.of());
+    if (change.profile() != null) {
+      LvmNameValidator.checkFile(change.profile());
+    }
+    builder.backUp();
+    if (change.metadataDevices().isEmpty()) {
+      createDirectly(change, data, metadata, chunk);
+    } else {
+      createFromVolumes(change, data, metadata, chunk);
+    }
+    return builder
+        .expect(
+            "a thin pool %s: %s of data, %s of metadata, chunks of %s",
+            context.qualify(change.name()),
+            context.formatSize(data),
+            context.formatSize(metadata),
+            HumanFormat.bytes(chunk))
+        .expect(
+            "%s: %d extents taken, %d of them for the metadata spare",
+            context.groupName(), data + metadata + spare, spare)
+        .note("the chunk size cannot be changed later")
+        .build();
+  }
+
+  /// Like LVM, chooses the smallest chunk size that keeps the metadata below the default limit.
+  private static long chunkBytes(CreateThinPool change) {
+    if (change.chunkBytes() != null) {
+      return change.chunkBytes();
+    }
+    long chunk = MIN_CHUNK_BYTES;
+    while (chunk < MAX_CHUNK_BYTES
+        && change.dataBytes() / chunk * METADATA_BYTES_PER_CHUNK > DEFAULT_METADATA_LIMIT_BYTES) {
+      chunk *= 2;
+    }
+    return chunk;
+  }
+
+  private long metadataExtents(CreateThinPool change, long chunk) throws Refused {
+    long bytes =
+        change.metadataBytes() != null
+            ? change.metadataBytes()
+            : defaultMetadataBytes(change.dataBytes(), chunk);
+    LvmChangeValidator.checkMetadataSize(bytes);
+    return context.extents(bytes);
+  }
+
+  private void createDirectly(CreateThinPool change, long data, long metadata, long chunk)
+      throws StorageSystemException {
+    var arguments =
+        new ArrayList<>(List.of("-y", "--type", "thin-pool", "-l", Long.toString(data)));
+    arguments.addAll(List.of("--poolmetadatasize", metadata * context.extentBytes() + "b"));
+    arguments.addAll(List.of("-c", chunk + "b"));
+    arguments.addAll(profileOptions(change.profile()));
+    arguments.addAll(List.of("-n", change.name()));
+    arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
+    arguments.add(context.groupName());
+    arguments.addAll(change.dataDevices());
+    var title = "create thin pool %s".formatted(context.qualify(change.name()));
+    builder.step(LvmVolumePlanner.createStep(context, title, change.name(), CreatedVolumeKind.POOL, arguments));
+  }
+
+  private static List<String> profileOptions(@Nullable String profile) {
+    return profile == null ? List.of() : List.of("--metadataprofile", profile);
+  }
+
+  /// LVM accepts only one device list per pool. To place data and metadata on separate devices,
+  /// both are created as volumes and then converted.
+  private void createFromVolumes(CreateThinPool change, long data, long metadata, long chunk)
+      throws StorageSystemException {
+    var metadataName = "lumeo-meta-" + context.id().shortId();
+    builder.reserveName(metadataName);
+    builder
+        .step(part(change, change.name(), data, change.dataDevices()))
+        .step(part(change, metadataName, metadata, change.metadataDevices()));
+    var pool = context.qualify(change.name());
+    var arguments = new ArrayList<>(List.of("-y", "--type", "thin-pool", "-c", chunk + "b"));
+    arguments.addAll(List.of("--poolmetadata", context.qualify(metadataName)));
+    arguments.addAll(profileOptions(change.profile()));
+    arguments.add(pool);
+    var tags = new ArrayList<>(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
+    tags.add(pool);
+    builder
+        .step(
+            LvmStep.of(
+                    "convert the volumes to thin pool %s".formatted(pool),
+                    LvmCommand.of("lvconvert", arguments),
+                    new StepCondition.IsPool(context.groupUuid(), change.name()))
+                .withPreconditions(
+                    context.createdCondition(change.name(), CreatedVolumeKind.THICK), context.createdCondition(metadataName, CreatedVolumeKind.THICK))
+                .withUndo(LvmCommand.of("lvremove", "-y", pool)))
+        .step(
+            LvmStep.of(
+                "tag %s".formatted(pool),
+                LvmCommand.of("lvchange", tags),
+                context.createdCondition(change.name(), CreatedVolumeKind.POOL)));
+  }
+
+  private LvmStep part(CreateThinPool change, String name, long extents, List<String> devices)
+      throws StorageSystemException {
+    var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
+    arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
+    arguments.add(context.groupName());
+    arguments.addAll(devices);
+    return LvmVolumePlanner.createStep(context, name, CreatedVolumeKind.THICK, arguments);
+  }
+
+  ExecutablePlan<LvmStep> extendData(ExtendPoolData change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    LvmChangeValidator.requireHealthyPool(context.host(), pool);
+    LvmChangeValidator.requireNoShrink(
+        context, "the data of " + pool.fullName(), pool.sizeBytes(), change.sizeBytes());
+    builder.affects(pool);
+    long now = context.extents(pool.sizeBytes());
+    long wanted = context.extents(change.sizeBytes());
+    if (wanted == now) {
+      return builder.noChange("the data of %s already has this size".formatted(pool.fullName()));
+    }
+    var demand = ExtentRequirement.of(part(pool, "data_lv", "_tdata"), wanted - now);
+    demand.checkFreeSpace(context);
+    long extents = now + demand.extents();
+    long implied = impliedMetadataExtents(pool, extents);
+    if (implied > 0) {
+      context.checkFreeSpaceWithReserve(demand.physicalExtents() + implied);
+      builder.expect(
+          "%s: %d more extents for the metadata and its spare, which LVM also extends",
+          context.groupName(), implied);
+    }
+    var title = "extend the data of %s to %s".formatted(pool.fullName(), context.formatSize(extents));
+    return builder
+        .backUp()
+        .step(VolumeGrowthPlanner.extendStep(context, title, pool, extents))
+        .expect(
+            "%s: data %s → %s",
+            pool.fullName(), HumanFormat.bytes(pool.sizeBytes()), context.formatSize(extents))
+        .expect("%s: %d extents taken", context.groupName(), demand.physicalExtents())
+        .note("the pool cannot be shrunk afterwards")
+        .build();
+  }
+
+  /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
+  private long impliedMetadataExtents(LogicalVolumeRow pool, long dataExtents) throws StorageSystemException {
+    long chunk = VolumeUsageCalculator.chunkBytes(pool);
+    if (chunk == 0) {
+      return 0;
+    }
+    long wanted = context.extents(defaultMetadataBytes(dataExtents * context.extentBytes(), chunk));
+    long now = context.extents(pool.metadataBytes());
+    if (wanted <= now) {
+      return 0;
+    }
+    var demand = ExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
+    return demand.physicalExtents() + Math.max(0, now + demand.extents() - context.spareExtents());
+  }
+
+  private static long defaultMetadataBytes(long dataBytes, long chunkBytes) {
+    return Math.clamp(
+        Math.ceilDiv(dataBytes, chunkBytes) * METADATA_BYTES_PER_CHUNK,
+        LvmChangeValidator.MIN_METADATA_BYTES,
+        LvmChangeValidator.MAX_METADATA_BYTES);
+  }
+
+  private LogicalVolumeRow pool(String uuid) throws StorageSystemException {
+    var pool = context.volume(uuid);
+    LvmChangeValidator.requireThinPool(pool);
+    LvmChangeValidator.requireStable(pool);
+    return pool;
+  }
+
+  /// The hidden volume that is a pool's data or metadata, behind its cache if it has one.
+  private LogicalVolumeRow part(LogicalVolumeRow pool, String field, String suffix) {
+    var named = pool.row().text(field).replaceAll("[\\[\\]]", "");
+    var name = named.isEmpty() ? pool.name() + suffix : named;
+    return context
+        .group()
+        .volume(name)
+        .map(context.group()::uncached)
+        .orElse(new LogicalVolumeRow(pool.row(), List.of()));
+  }
+
+  ExecutablePlan<LvmStep> extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    LvmChangeValidator.requireExtendableMetadata(context.host(), pool);
+    LvmChangeValidator.requireNoShrink(
+        context, "the metadata of " + pool.fullName(), pool.metadataBytes(), change.sizeBytes());
+    LvmChangeValidator.checkMetadataSize(change.sizeBytes());
+    builder.affects(pool);
+    long now = context.extents(pool.metadataBytes());
+    long wanted = context.extents(change.sizeBytes());
+    if (wanted == now) {
+      return builder.noChange(
+          "the metadata of %s already has this size".formatted(pool.fullName()));
+    }
+    var demand = ExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
+    long extents = now + demand.extents();
+    long spare = Math.max(0, extents - context.spareExtents());
+    demand.checkFreeSpaceWithReserve(context, spare);
+    var size = extents * context.extentBytes();
+    return builder
+        .backUp()
+        .step(
+            LvmStep.on(
+                pool,
+                "extend the metadata of %s to %s".formatted(pool.fullName(), context.formatSize(extents)),
+                LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
+                new StepCondition.MetadataSizeAtLeast(pool.uuid(), pool.fullName(), size)))
+        .expect(
+            "%s: metadata %s → %s",
+            pool.fullName(), HumanFormat.bytes(pool.metadataBytes()), context.formatSize(extents))
+        .expect(
+            "%s: up to %d extents taken, %d of them for the metadata spare",
+            context.groupName(), demand.physicalExtents() + spare, spare)
+        .note("a small part of the new space is used immediately for its index")
+        .build();
+  }
+
+  ExecutablePlan<LvmStep> repair(RepairPoolMetadata change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    LvmChangeValidator.requireInactivePool(context, pool);
+    LvmChangeValidator.requireNoPriorRepair(context, pool);
+    if (context.spareExtents() < context.extents(pool.metadataBytes())) {
+      throw new Refused(
+          ("%s has no spare large enough to repair the metadata of %s; free enough space in"
+              + " the volume group and run: lvconvert --repair %s")
+              .formatted(context.groupName(), pool.fullName(), pool.fullName()));
+    }
+    var old = pool.name() + OLD_METADATA;
+    var tags = List.of(VolumeTags.REPAIRED, VolumeTags.planTag(context.id()));
+    builder.affects(pool).backUp();
+    if (pool.metadataBytes() <= MAX_DUMP_BYTES) {
+      dumpMetadata(pool);
+    } else {
+      builder.note("the pool metadata is too large to be dumped with the volume group backup");
+    }
+    return builder
+        .step(
+            LvmStep.of(
+                    "repair the metadata of %s".formatted(pool.fullName()),
+                    LvmCommand.of("lvconvert", "--repair", pool.fullName()),
+                    new StepCondition.Present(context.groupUuid(), old))
+                .withPreconditions(
+                    new StepCondition.Named(pool.uuid(), pool.name()),
+                    new StepCondition.Active(pool.uuid(), pool.fullName(), false),
+                    new StepCondition.NameFree(context.groupUuid(), old))
+                .withTimeout(LvmStep.LONG_TIMEOUT))
+        .step(
+            LvmStep.of(
+                "tag the old metadata",
+                LvmCommand.of("lvchange", LvmVolumePlanner.tagOptions(tags, List.of(), context.qualify(old))),
+                context.createdCondition(old, CreatedVolumeKind.THICK)))
+        .expect("the metadata of %s is rebuilt from its readable parts", pool.fullName())
+        .expect("the old metadata is kept in %s", context.qualify(old))
+        .note("activate the pool and check every file system in it before anything is written")
+        .note("unreadable mappings are lost; compare with thin_dump of %s", context.qualify(old))
+        .build();
+  }
+
+  /// Dumps a pool's readable metadata to the backup directory, safe from faults of the volume
+  /// group. LVM allows this only while the pool is inactive.
+  private void dumpMetadata(LogicalVolumeRow pool) {
+    var metadata = part(pool, "metadata_lv", "_tmeta");
+    var name = metadata.fullName();
+    var file =
+        context.rules().backupDirectory().resolve(builder.backupName().dumpFileName()).toString();
+    var deactivate = LvmCommand.of("lvchange", "-an", name);
+    builder
+        .step(
+            LvmStep.of(
+                    "activate %s for reading".formatted(name),
+                    LvmCommand.of("lvchange", "-y", "-ay", name),
+                    new StepCondition.Active(metadata.uuid(), name, true))
+                .withUndo(deactivate))
+        .step(
+            LvmStep.harmless(
+                    "dump the readable content of %s".formatted(name),
+                    List.of("thin_dump", "--repair", "-o", file, metadata.deviceMapperPath()))
+                .withSuccessCodes(0, 1)
+                .withTimeout(LvmStep.LONG_TIMEOUT))
+        .step(
+            LvmStep.harmless("compress the dump", List.of("gzip", "-f", file))
+                .withSuccessCodes(0, 1)
+                .withTimeout(LvmStep.LONG_TIMEOUT))
+        .step(
+            LvmStep.of(
+                    "deactivate %s".formatted(name),
+                    deactivate,
+                    new StepCondition.Active(metadata.uuid(), name, false))
+                .asHarmless())
+        .expect("the readable metadata is saved in %s.gz", file);
+  }
+
+  ExecutablePlan<LvmStep> setDiscards(SetDiscards change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    if (!DISCARDS.contains(change.mode())) {
+      throw new Refused(
+          "invalid discard mode '%s': expected ignore, nopassdown or passdown"
+              .formatted(HumanFormat.sanitize(change.mode())));
+    }
+    builder.affects(pool);
+    var now = pool.discards();
+    if (now.equals(change.mode())) {
+      return builder.noChange("%s already has this setting".formatted(pool.fullName()));
+    }
+    if (pool.active() && (now.equals("ignore") || change.mode().equals("ignore"))) {
+      throw new Refused(
+          ("cannot turn discards on or off while %s is active; deactivate the pool and its"
+              + " volumes first")
+              .formatted(pool.fullName()));
+    }
+    return builder
+        .backUp()
+        .step(
+            LvmStep.on(
+                    pool,
+                    "set the discard mode of %s to %s".formatted(pool.fullName(), change.mode()),
+                    LvmCommand.of("lvchange", "--discards", change.mode(), pool.fullName()),
+                    new StepCondition.Discards(pool.uuid(), pool.fullName(), change.mode()))
+                .withUndo(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
+        .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
+        .build();
+  }
+
+  ExecutablePlan<LvmStep> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    var name = pool.fullName();
+    builder.affects(pool);
+    if (pool.errorsWhenFull() == change.enabled()) {
+      return builder.noChange("%s already has this setting".formatted(name));
+    }
+    LvmChangeValidator.requireHealthyPool(context.host(), pool);
+    var done = new StepCondition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
+    return builder
+        .backUp()
+        .step(
+            LvmStep.on(
+                    pool,
+                    "set the behavior of %s when full".formatted(name),
+                    errorWhenFull(name, change.enabled()),
+                    done)
+                .withUndo(errorWhenFull(name, !change.enabled())))
+        .expect("%s", done.description())
+        .build();
+  }
+
+  private static List<String> errorWhenFull(String pool, boolean enabled) {
+    return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
+  }
+
+  ExecutablePlan<LvmStep> setAutoExtend(SetAutoExtend change) throws StorageSystemException {
+    var pool = pool(change.pool());
+    var rule = change.rule();
+    checkRule(rule);
+    if (rule != null && !context.host().settings().monitoring()) {
+      throw new Refused(
+          ("LVM monitoring is disabled on this host, so %s would never be extended; set"
+              + " activation/monitoring to 1 in lvm.conf first")
+              .formatted(pool.fullName()));
+    }
+    builder.affects(pool).backUp();
+    var profile =
+        rule == null ? NEVER_EXTEND_PROFILE : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
+    var directory = context.host().settings().profileDirectory();
+    builder
+        .step(
+            LvmStep.harmless(
+                "create the profile directory", List.of("mkdir", "-p", "-m", "755", directory)))
+        .step(writeProfile(directory, profile, rule))
+        .step(
+            LvmStep.on(
+                    pool,
+                    "set the profile of %s to %s".formatted(pool.fullName(), profile),
+                    LvmCommand.of("lvchange", "--metadataprofile", profile, pool.fullName()),
+                    new StepCondition.HasProfile(pool.uuid(), pool.fullName(), profile))
+                .withUndo(restoreProfileCommand(pool)));
+    if (rule == null) {
+      return builder.expect("LVM does not auto-extend %s", pool.fullName()).build();
+    }
+    builder.step(
+        LvmStep.of(
+                "enable dmeventd monitoring of %s".formatted(pool.fullName()),
+                LvmCommand.of("lvchange", "--monitor", "y", pool.fullName()),
+                new StepCondition.Monitored(pool.uuid(), pool.fullName()))
+            .withPreconditions(new StepCondition.Active(pool.uuid(), pool.fullName(), true)));
+    if (rule.maximumBytes() != null) {
+      builder.note(
+          "LVM cannot enforce a maximum size for %s; the limit of %s is only monitored",
+          pool.fullName(), HumanFormat.bytes(rule.maximumBytes()));
+    }
+    return builder
+        .expect(
+            "LVM extends %s by %d %% when it is %d %% full",
+            pool.fullName(), rule.stepPercent(), rule.thresholdPercent())
+        .note("above %d %% usage, LVM rejects new thin volumes and snapshots", rule.thresholdPercent())
+        .build();
+  }
+
+  private static void checkRule(@Nullable AutoExtendRule rule) throws Refused {
+    if (rule != null
+        && (rule.thresholdPercent() < 50
+            || rule.thresholdPercent() > 99
+            || rule.stepPercent() < 1
+            || rule.stepPercent() > 1000)) {
+      throw new Refused(
+          ("the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d"
+              + " %% and %d %%")
+              .formatted(rule.thresholdPercent(), rule.stepPercent()));
+    }
+  }
+
+  private static LvmStep writeProfile(String directory, String name, @Nullable AutoExtendRule rule)
+      throws Refused {
+    LvmNameValidator.checkFile(name);
+    var file = directory + "/" + name + ".profile";
+    var text =
+        """
+        # Written by Lumeo; the name says what is in it.
+        activation {
+        	thin_pool_autoextend_threshold=%d
+        	thin_pool_autoextend_percent=%d
+        }
+        """
+            .formatted(
+                rule == null ? 100 : rule.thresholdPercent(),
+                rule == null ? 20 : rule.stepPercent());
+    return LvmStep.harmless("write the profile %s".formatted(file), List.of("tee", file))
+        .withInput(text);
+  }
+
+  private static List<String> restoreProfileCommand(LogicalVolumeRow pool) {
+    return pool.profile().isEmpty()
+        ? LvmCommand.of("lvchange", "--detachprofile", pool.fullName())
+        : LvmCommand.of("lvchange", "--metadataprofile", pool.profile(), pool.fullName());
+  }
+}

@@ -1,0 +1,295 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.plan.Change.ExtendVolume;
+import io.lumeo.storage.plan.Change.GrowFileSystem;
+import io.lumeo.storage.plan.Change.Trim;
+import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.ExecutablePlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/// Plans that extend volumes and their file systems, and trim them.
+///
+/// Growth takes two steps, and a crash may come between them: a volume larger than its file system
+/// is unfinished, not an error. An encrypted volume takes a third, for its dm-crypt mapping.
+record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
+
+  ExecutablePlan<LvmStep> extend(ExtendVolume change) throws StorageSystemException {
+    var volume = requireGrowable(change.volume());
+    LvmChangeValidator.requireNoShrink(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
+    builder.affects(volume);
+    boolean withFileSystem = growsFileSystem(volume, change.fileSystem());
+    long now = context.extents(volume.sizeBytes());
+    long wanted = context.extents(change.sizeBytes());
+    if (wanted == now) {
+      return finishGrowth(volume, withFileSystem);
+    }
+    LvmChangeValidator.checkOnlineExtension(context, volume);
+    var stored = context.group().uncached(volume);
+    var demand = ExtentRequirement.of(stored, wanted - now);
+    demand.checkFreeSpace(context);
+    LvmChangeValidator.checkContiguousSpace(context, stored, demand);
+    checkPool(stored);
+    if (withFileSystem) {
+      contentGrowthSteps(volume, true); // validates before the volume is changed
+    }
+    extendTo(volume, now + demand.extents(), change.sizeBytes(), demand);
+    if (withFileSystem) {
+      contentGrowthSteps(volume, true).forEach(builder::step);
+      builder.expect("the file system fills the volume");
+    } else {
+      builder.note("the volume's content is not resized");
+    }
+    return builder.build();
+  }
+
+  private boolean growsFileSystem(LogicalVolumeRow volume, FileSystemResize wanted) {
+    return switch (wanted) {
+      case GROW -> true;
+      case LEAVE -> false;
+      case GROW_IF_DETECTED ->
+          volume.active()
+              && context
+                  .host()
+                  .content(volume.uuid())
+                  .filter(seen -> !seen.isLocked() && !seen.ambivalent() && isGrowable(seen.type()))
+                  .isPresent();
+    };
+  }
+
+  private LogicalVolumeRow requireGrowable(String uuid) throws StorageSystemException {
+    var volume = context.volume(uuid);
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireNotPool(volume);
+    LvmChangeValidator.requireStable(volume);
+    if (volume.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot; extend its store instead"
+              .formatted(volume.fullName()));
+    }
+    return volume;
+  }
+
+  private void checkPool(LogicalVolumeRow volume) throws StorageSystemException {
+    var pool = context.group().volume(volume.pool());
+    if (volume.isThin() && pool.isPresent()) {
+      LvmChangeValidator.requireHealthyPool(context.host(), pool.get());
+      builder.note(
+          "space in %s is allocated only on write; monitor the pool's usage",
+          pool.get().fullName());
+    }
+  }
+
+  private void extendTo(LogicalVolumeRow volume, long extents, long wantedBytes, ExtentRequirement demand) {
+    var name = volume.fullName();
+    var title = "extend %s to %s".formatted(name, context.formatSize(extents));
+    builder
+        .backUp()
+        .step(extendStep(context, title, volume, extents))
+        .expect("%s: %s → %s", name, HumanFormat.bytes(volume.sizeBytes()), context.formatSize(extents));
+    if (demand.physicalExtents() > 0) {
+      builder.expect(
+          "%s: %d extents (%s) taken",
+          context.groupName(), demand.physicalExtents(), context.formatSize(demand.physicalExtents()));
+    }
+    if (extents * context.extentBytes() != wantedBytes) {
+      builder.note("rounded up to whole extents and stripes: %s", context.formatSize(extents));
+    }
+    builder.note("the volume cannot be shrunk afterwards");
+  }
+
+  /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
+  static LvmStep extendStep(LvmPlanContext context, String title, LogicalVolumeRow volume, long extents) {
+    return LvmStep.on(
+        volume,
+        title,
+        LvmCommand.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
+        new StepCondition.SizeAtLeast(volume.uuid(), volume.fullName(), extents * context.extentBytes()));
+  }
+
+  /// The volume has the wanted size; its file system may not.
+  private ExecutablePlan<LvmStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem) throws StorageSystemException {
+    if (withFileSystem && !fileSystemFillsVolume(volume)) {
+      contentGrowthSteps(volume, false).forEach(builder::step);
+      return builder
+          .expect("the file system fills %s", volume.fullName())
+          .note("%s already has this size, but its file system does not", volume.fullName())
+          .build();
+    }
+    return builder.noChange("%s already has this size".formatted(volume.fullName()));
+  }
+
+  ExecutablePlan<LvmStep> growFileSystem(GrowFileSystem change) throws StorageSystemException {
+    var volume = requireGrowable(change.volume());
+    builder.affects(volume);
+    var steps = contentGrowthSteps(volume, false);
+    if (fileSystemFillsVolume(volume)) {
+      return builder.noChange("the file system already fills %s".formatted(volume.fullName()));
+    }
+    steps.forEach(builder::step);
+    return builder.expect("the file system fills %s", volume.fullName()).build();
+  }
+
+  private boolean fileSystemFillsVolume(LogicalVolumeRow volume) {
+    return new StepCondition.FileSystemFills(volume.uuid(), volume.fullName()).holds(context.host());
+  }
+
+  /// The steps that grow the dm-crypt mapping, if any, and then the file system.
+  ///
+  /// @param larger whether the volume is extended right before
+  /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
+  private List<LvmStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger) throws StorageSystemException {
+    if (!volume.active()) {
+      throw new Refused(
+          "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
+              .formatted(volume.fullName()));
+    }
+    var content = context.content(volume);
+    if (content.isLocked()) {
+      throw new Refused(
+          "%s is encrypted and locked, so its content cannot be probed"
+              .formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName())
+              .withInstruction("unlock it ({command}), or grow the volume only"));
+    }
+    if (content.ambivalent() || !isGrowable(content.type())) {
+      throw new Refused(
+          ("%s contains %s, which Lumeo cannot grow; extend the volume only, and grow its"
+              + " content manually")
+              .formatted(volume.fullName(), describe(content)));
+    }
+    if (volume.readOnly() || content.mountedReadOnly()) {
+      throw new Refused(
+          "the file system on %s is read-only; make it writable first"
+              .formatted(volume.fullName()));
+    }
+    var steps = new ArrayList<LvmStep>();
+    var unlocked = content.unlocked();
+    if (unlocked != null && (larger || !mappingFillsVolume(volume))) {
+      LvmChangeValidator.requireTool(context.inputs(), EncryptionPlanner.TOOL, EncryptionPlanner.TOOL);
+      steps.add(EncryptionPlanner.resizeStep(volume, unlocked));
+    }
+    steps.addAll(content.type().equals("xfs") ? xfsSteps(volume, content) : extSteps(volume, content));
+    return steps;
+  }
+
+  private boolean mappingFillsVolume(LogicalVolumeRow volume) {
+    return new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()).holds(context.host());
+  }
+
+  private static boolean isGrowable(String type) {
+    return EXT.contains(type) || type.equals("xfs");
+  }
+
+  private static String describe(VolumeContent content) {
+    if (content.ambivalent()) {
+      return "multiple signatures";
+    }
+    return content.type().isEmpty() ? "unrecognized data" : "a " + content.type();
+  }
+
+  /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
+  /// of xfs_growfs do not find it from inside another mount namespace.
+  private List<LvmStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content) throws StorageSystemException {
+    LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
+    if (!content.mounted()) {
+      throw new Refused(
+          "the XFS on %s can only grow while mounted; mount it first"
+              .formatted(volume.fullName()));
+    }
+    return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
+  }
+
+  private List<LvmStep> extSteps(LogicalVolumeRow volume, VolumeContent content) throws StorageSystemException {
+    LvmChangeValidator.requireTool(context.inputs(), "resize2fs", "e2fsprogs");
+    var unlocked = content.unlocked();
+    var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
+    var growth = fileSystemStep(volume, List.of("resize2fs", device));
+    if (content.mounted()) {
+      return List.of(growth);
+    }
+    LvmChangeValidator.requireTool(context.inputs(), "e2fsck", "e2fsprogs");
+    // e2fsck exits with 1 after safe automatic repairs.
+    var check =
+        LvmStep.harmless(
+                "check the file system on %s".formatted(volume.fullName()),
+                List.of("e2fsck", "-f", "-p", device))
+            .withSuccessCodes(0, 1)
+            .withTimeout(LvmStep.LONG_TIMEOUT);
+    if (unlocked != null) {
+      return List.of(check, growth); // the mapping keeps the volume open; e2fsck checks the mapped device
+    }
+    LvmChangeValidator.requireNotInUse(volume);
+    return List.of(
+        check.withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName())), growth);
+  }
+
+  private static LvmStep fileSystemStep(LogicalVolumeRow volume, List<String> arguments) {
+    return LvmStep.on(
+            volume,
+            "grow the file system on %s".formatted(volume.fullName()),
+            arguments,
+            new StepCondition.FileSystemFills(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmStep.LONG_TIMEOUT);
+  }
+
+  ExecutablePlan<LvmStep> trim(Trim change) throws StorageSystemException {
+    var volume = context.volume(change.volume());
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireStable(volume);
+    LvmChangeValidator.requireTool(context.inputs(), "fstrim", "util-linux");
+    var content = context.content(volume);
+    if (!content.mounted()) {
+      throw new Refused(
+          "cannot trim %s: it is not mounted"
+              .formatted(volume.fullName()));
+    }
+    if (content.mountedReadOnly()) {
+      throw new Refused(
+          "cannot trim %s: it is mounted read-only"
+              .formatted(volume.fullName()));
+    }
+    var unlocked = content.unlocked();
+    if (unlocked != null && !unlocked.discards()) {
+      throw new Refused(
+          ("%s was unlocked without discards, so a trim would free nothing; enable them:"
+              + " cryptsetup refresh --allow-discards %s")
+              .formatted(volume.fullName(), unlocked.name()));
+    }
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      requireDiscards(pool.get());
+      builder
+          .expect("%s: the space of deleted files is reclaimed", pool.get().fullName())
+          .note("only full chunks that no snapshot references are reclaimed");
+    }
+    var point = content.mountPoints().getFirst();
+    return builder
+        .affects(volume)
+        .step(
+            LvmStep.of(
+                    "trim %s".formatted(HumanFormat.sanitize(point)),
+                    List.of("fstrim", "-v", point),
+                    new StepCondition.CommandSucceeded())
+                .withTimeout(LvmStep.LONG_TIMEOUT))
+        .build();
+  }
+
+  private static void requireDiscards(LogicalVolumeRow pool) throws Refused {
+    if (pool.discards().equals("ignore")) {
+      throw new Refused(
+          "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
+              .formatted(pool.fullName()));
+    }
+  }
+}

@@ -1,0 +1,188 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.StateFileWriter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Tracks open [ExtentMappingDevice] by a marker file and a lock each, so that devices of killed processes
+/// are found and removed: they would invisibly keep a snapshot open.
+///
+/// @param markerDirectory the directory of the markers, each named as its device and naming the volume to
+///   deactivate afterwards
+public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory, PoolLockManager locks, VolumeActivator activator) {
+  private static final String PREFIX = "lumeo-parts-";
+
+  /// A volume that is active only while parts of it are open.
+  ///
+  /// @param group the uuid of its group
+  public record InactiveVolume(String group, String uuid) {}
+
+  /// Activates or deactivates a volume.
+  @FunctionalInterface
+  public interface VolumeActivator {
+    /// Sets the activation state.
+    ///
+    /// @throws StorageSystemException if LVM cannot change it
+    void setActive(InactiveVolume volume, boolean active) throws StorageSystemException;
+  }
+
+  /// Opens extents of a volume as one device, activating the volume if needed.
+  ///
+  /// @throws StorageSystemException if the marker, the activation or the mapping fails
+  public VolumeRangeChannel open(
+      PlanId id, String device, Optional<InactiveVolume> inactive, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
+    var held = locks.acquire(name, "parts of " + device);
+    ExtentMappingDevice.Cleanup cleanup =
+        () -> {
+          try (held) {
+            release(name);
+          }
+        };
+    try {
+      writeMarker(name, inactive);
+      if (inactive.isPresent()) {
+        activator.setActive(inactive.get(), true);
+      }
+      if (inactive.isEmpty() && !writable) {
+        createOnActive(name, device, parts);
+      } else {
+        ExtentMappingDevice.create(host, name, device, parts, writable);
+      }
+      return new ExtentMappingDevice(host, name, VolumeRange.totalBytes(parts), cleanup);
+    } catch (StorageSystemException e) {
+      // A cleanup failure is suppressed; the marker stays for the next caller.
+      try (cleanup) {
+        throw e;
+      }
+    }
+  }
+
+  /// The device mapper cannot map a volume that is mounted, but it can map a loop device on it.
+  /// Direct I/O bypasses the buffers that the file system has changed in memory.
+  private void createOnActive(String name, String device, List<VolumeRange> parts)
+      throws StorageSystemException {
+    try {
+      ExtentMappingDevice.create(host, name, device, parts, false);
+    } catch (StorageSystemException.CommandFailed direct) {
+      try (var _ = DeferredInterrupt.begin()) {
+        var sectorBytes = host.expectSuccess(HostCommand.of("blockdev", "--getss", device)).strip();
+        var loop =
+            host.expectSuccess(
+                    HostCommand.of(
+                        "losetup",
+                        "--find",
+                        "--show",
+                        "--read-only",
+                        "--direct-io=on",
+                        "--sector-size",
+                        sectorBytes,
+                        device))
+                .strip();
+        // The kernel defers the detachment until the mapping is removed.
+        try (ExtentMappingDevice.Cleanup _ =
+            () -> host.expectSuccess(HostCommand.of("losetup", "--detach", loop))) {
+          ExtentMappingDevice.create(host, name, loop, parts, false);
+        }
+      } catch (StorageSystemException.CommandFailed throughLoop) {
+        direct.addSuppressed(throughLoop);
+        throw direct;
+      }
+    }
+  }
+
+  /// Reads a device through a temporary read-only mapping. Tools that open a device exclusively can
+  /// open the mapping even while a thin pool holds the device.
+  <T> T throughMapping(
+      PlanId id, String device, long sizeBytes, MetadataSnapshotManager.MetadataReader<T> reader)
+      throws StorageSystemException {
+    var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
+    try (var _ = locks.acquire(name, "parts of " + device);
+        ExtentMappingDevice.Cleanup _ = () -> release(name)) {
+      writeMarker(name, Optional.empty());
+      host.expectSuccess(
+          HostCommand.of("dmsetup", "create", name, "--readonly")
+              .withInput("0 " + sizeBytes / UnitFormat.SECTOR_BYTES + " linear " + device + " 0\n"));
+      return reader.read("/dev/mapper/" + name);
+    }
+  }
+
+  /// Records the device before it is created.
+  void writeMarker(String name, Optional<InactiveVolume> inactive) throws StorageSystemException {
+    var mark = markerDirectory.resolve(name);
+    try {
+      StateFileWriter.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
+    } catch (IOException e) {
+      throw new StorageSystemException.Refused(
+          "cannot open the volume: cannot write %s: %s".formatted(mark, e.getMessage()));
+    }
+  }
+
+  /// The marker is deleted last, so that a failed cleanup is retried.
+  private void release(String name) throws StorageSystemException {
+    ExtentMappingDevice.remove(host, name);
+    var mark = markerDirectory.resolve(name);
+    try {
+      var inactive = Files.exists(mark) ? Files.readString(mark).split(" ", -1) : new String[0];
+      if (inactive.length == 2) {
+        activator.setActive(new InactiveVolume(inactive[0], inactive[1]), false);
+      }
+      Files.deleteIfExists(mark);
+    } catch (IOException e) {
+      throw new StorageSystemException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
+    }
+    locks.delete(name);
+  }
+
+  /// Whether there may be leftovers.
+  ///
+  /// @throws StorageSystemException if the marker directory cannot be read
+  public boolean hasMarkers() throws StorageSystemException {
+    return !listMarkers().isEmpty();
+  }
+
+  /// Removes the devices left by killed processes.
+  ///
+  /// @throws StorageSystemException if the markers cannot be accessed or the host is unreachable
+  public void releaseLeftovers() throws StorageSystemException {
+    for (var name : listMarkers()) {
+      releaseIfUnlocked(name);
+    }
+  }
+
+  private void releaseIfUnlocked(String name) throws StorageSystemException {
+    try (var held = locks.tryAcquire(name, name).orElse(null)) {
+      if (held != null) {
+        release(name);
+      }
+    } catch (StorageSystemException.CommandFailed e) {
+      // It stays marked for a retry, and blocks no other volume.
+      return;
+    }
+  }
+
+  private List<String> listMarkers() throws StorageSystemException {
+    if (!Files.isDirectory(markerDirectory)) {
+      return List.of();
+    }
+    try (var files = Files.list(markerDirectory)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    } catch (IOException e) {
+      throw new StorageSystemException.Refused("cannot read %s: %s".formatted(markerDirectory, e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.HostCommand;
+import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.inventory.KernelStatusReader;
+import io.lumeo.lvm.plan.LvmChangeValidator;
+import io.lumeo.lvm.plan.LvmPlanContext;
+import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Compares two thin devices of one pool with `thin_delta`; [ThinDeltaParser] parses the output.
+///
+/// @param metadataSnapshots keeps the metadata readable
+public record ThinDeltaReader(
+    HostCommandRunner host, MetadataSnapshotManager metadataSnapshots, MappingDeviceTracker mappingDevices) {
+  /// Returns the ranges in which a thin snapshot differs from another in its pool.
+  ///
+  /// @param snapshot the snapshot's uuid
+  /// @param base the other uuid, or null to compare with an empty volume
+  /// @throws StorageSystemException if they are not thin volumes of one pool, or its metadata cannot be
+  ///     read
+  public SnapshotDelta between(LvmPlanContext context, String snapshot, @Nullable String base)
+      throws StorageSystemException {
+    var first = context.volume(snapshot);
+    LvmChangeValidator.requireCopyable(context, first);
+    var second = base == null ? first : context.volume(base);
+    LvmChangeValidator.requireCopyable(context, second);
+    if (!first.poolUuid().equals(second.poolUuid())) {
+      throw new StorageSystemException.Refused(
+          "cannot compare %s and %s: they are in different pools"
+              .formatted(first.fullName(), second.fullName()));
+    }
+    var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
+    var pool = context.volume(first.poolUuid());
+    if (context.host().isReadOnly(pool)) {
+      compareInPlace(context, pool, thinId(first), thinId(second), parser);
+    } else if (base == null && MetadataSnapshotManager.isTooFull(pool)) {
+      // The holes cannot be listed safely, so a first copy reads everything.
+      return new SnapshotDelta(List.of(new VolumeRange(0, first.sizeBytes())), List.of());
+    } else {
+      metadataSnapshots.withSnapshot(
+          context.host(),
+          pool,
+          metadata ->
+              host.expectSuccess(
+                  command(metadata, thinId(first), thinId(second)).withTimeout(LvmStep.SHORT_TIMEOUT).withSink(parser)));
+    }
+    var delta = parser.delta();
+    return new SnapshotDelta(
+        VolumeRange.normalize(delta.written(), first.sizeBytes()),
+        VolumeRange.normalize(delta.emptied(), first.sizeBytes()));
+  }
+
+  /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
+  /// cannot reserve a metadata snapshot.
+  ///
+  /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
+  public List<VolumeRange> inherited(LvmPlanContext context, String snapshot) throws StorageSystemException {
+    var volume = context.volume(snapshot);
+    LvmChangeValidator.requireCopyable(context, volume);
+    var pool = context.volume(volume.poolUuid());
+    // A device that has replaced the original in a rollback inherited its modifications too.
+    boolean isReplacement = volume.tags().contains(VolumeTags.identity(snapshot));
+    if (isReplacement || context.host().isReadOnly(pool) || MetadataSnapshotManager.isTooFull(pool)) {
+      return List.of();
+    }
+    var parser = new ThinDumpParser();
+    metadataSnapshots.withSnapshot(
+        context.host(),
+        pool,
+        metadata ->
+            host.expectSuccess(
+                HostCommand.of(
+                        "thin_dump",
+                        "--metadata-snap",
+                        "--dev-id",
+                        Long.toString(thinId(volume)),
+                        metadata)
+                    .withTimeout(LvmStep.LONG_TIMEOUT)
+                    .withSink(parser)));
+    return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
+  }
+
+  /// Returns the thin device id, or -1 if there is none.
+  public static long thinId(LogicalVolumeRow volume) {
+    return volume.segments().stream()
+        .flatMapToLong(segment -> segment.thinId().stream())
+        .findFirst()
+        .orElse(-1);
+  }
+
+  /// @param metadata the device of a pool's frozen metadata
+  static HostCommand command(String metadata, long first, long second) {
+    return HostCommand.of(
+        "thin_delta",
+        "-m",
+        "--thin1",
+        Long.toString(first),
+        "--thin2",
+        Long.toString(second),
+        metadata);
+  }
+
+  /// A read-only pool cannot reserve a metadata snapshot, and needs none while it stays read-only.
+  private void compareInPlace(
+      LvmPlanContext context, LogicalVolumeRow pool, long first, long second, ThinDeltaParser parser)
+      throws StorageSystemException {
+    mappingDevices.throughMapping(
+        context.id(),
+        "/dev/mapper/" + pool.deviceName() + "_tmeta",
+        Math.min(pool.metadataBytes(), LvmChangeValidator.MAX_METADATA_BYTES),
+        metadata ->
+            host.expectSuccess(
+                HostCommand.of(
+                        "thin_delta",
+                        "--thin1",
+                        Long.toString(first),
+                        "--thin2",
+                        Long.toString(second),
+                        metadata)
+                    .withTimeout(LvmStep.SHORT_TIMEOUT)
+                    .withSink(parser)));
+    var after = new KernelStatusReader(host).read(context.host().report()).get(pool.uuid());
+    if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
+      throw new StorageSystemException.StalePlan(
+          "%s changed while its metadata was being read; copy again".formatted(pool.fullName()));
+    }
+  }
+}

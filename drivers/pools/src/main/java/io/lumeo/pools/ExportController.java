@@ -1,0 +1,35 @@
+package io.lumeo.pools;
+
+import io.lumeo.thin.volume.ThinVolume;
+import java.io.IOException;
+import java.util.List;
+
+/// Lists a pool's NBD exports and locks out their clients during changes.
+@FunctionalInterface
+public interface ExportController {
+  /// The controller for a pool that is not served.
+  ExportController NONE = List::of;
+
+  /// Returns the exports and their clients.
+  ///
+  /// @throws IOException if they cannot be listed
+  List<ExportView> exports() throws IOException;
+
+  /// Runs `change` while no client has the volume open or can open it: a disk must not change under
+  /// a mounted file system. The change must use the volume's id, since its name may be reused at
+  /// any time.
+  ///
+  /// @throws io.lumeo.block.StorageException.Busy naming the clients, if there are any
+  default <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
+    return change.run();
+  }
+
+  /// An operation that runs while clients are locked out.
+  @FunctionalInterface
+  interface ExclusiveOperation<T> {
+    /// Runs the operation.
+    ///
+    /// @throws IOException if it fails
+    T run() throws IOException;
+  }
+}

@@ -1,0 +1,113 @@
+package io.lumeo.pools;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Remedy;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.volume.ThinVolume;
+import org.jspecify.annotations.Nullable;
+
+/// Validates a pool change before it starts.
+final class PoolChangeValidator {
+
+  private PoolChangeValidator() {}
+
+  static void requirePool(PoolState state, String uuid) throws NotFound {
+    if (!state.pool().uuid().equals(uuid)) {
+      throw new NotFound(
+          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
+    }
+  }
+
+  static ThinVolume requireVolume(PoolState state, String uuid) throws NotFound {
+    return state
+        .volume(uuid)
+        .orElseThrow(() ->
+            new NotFound(
+                "volume %s does not exist in the pool"
+                    .formatted(HumanFormat.sanitize(uuid))));
+  }
+
+  static void requireWritable(PoolSummary pool) throws Refused {
+    if (!pool.isWritable()) {
+      throw new StorageSystemException.ReadOnly(
+          pool.health().reason(), pool.health().remedies().toArray(Remedy[]::new));
+    }
+  }
+
+  /// A volume created in a full pool could not be written, and a snapshot would block writes to its
+  /// origin.
+  static void requireFreeSpace(PoolSummary pool) throws OutOfSpace {
+    var mode = pool.status().mode();
+    if (mode == PoolMode.OUT_OF_DATA_SPACE || mode == PoolMode.OUT_OF_METADATA_SPACE) {
+      throw new OutOfSpace(
+          pool.health().reason(),
+          pool.status().dataBlockBytes(),
+          pool.health().remedies().toArray(Remedy[]::new));
+    }
+  }
+
+  static void requireSnapshotTicks(PoolSummary pool, int ticks) throws Refused {
+    if (pool.status().snapshotTicksLeft() < ticks) {
+      throw new Refused(
+          "the pool's snapshot clock is exhausted; copy its volumes to a new pool to take"
+              + " more snapshots");
+    }
+  }
+
+  /// A check of arguments by the engine.
+  @FunctionalInterface
+  interface ArgumentCheck {
+    void run() throws StorageException;
+  }
+
+  static void validate(ArgumentCheck check) throws InvalidArgument {
+    try {
+      check.run();
+    } catch (StorageException e) {
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// The quota as the pool keeps it: null for none.
+  static @Nullable Long normalizeQuota(@Nullable Long bytes) throws InvalidArgument {
+    if (bytes != null && bytes < 0) {
+      throw new InvalidArgument(
+          "invalid quota of %d bytes: must not be negative".formatted(bytes));
+    }
+    return bytes == null || bytes == 0 ? null : bytes;
+  }
+
+  static void requireNotInUse(PoolState state, ThinVolume volume) throws Busy {
+    var clients = state.clients(volume);
+    if (!clients.isEmpty()) {
+      throw new Busy(
+          "'%s' is in use by %s; disconnect or unmount, then plan again"
+              .formatted(volume.name(), String.join(", ", clients)));
+    }
+  }
+
+  /// A snapshot of the volume or of a relative. Any other would replace the content, not revert it.
+  static void requireSnapshotOf(PoolState state, ThinVolume snapshot, ThinVolume volume) throws Refused {
+    if (!snapshot.isSnapshot() || !VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot))) {
+      throw new Refused(
+          "'%s' is not a snapshot of '%s'; clone it instead"
+              .formatted(SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
+    }
+  }
+
+  static void requireGrowth(String subject, long nowBytes, long wantedBytes) throws Refused {
+    if (wantedBytes < nowBytes) {
+      throw new InvalidArgument(
+          "cannot shrink %s from %s to %s: data beyond the new size would be lost"
+              .formatted(subject, HumanFormat.bytes(nowBytes), HumanFormat.bytes(wantedBytes)));
+    }
+  }
+}

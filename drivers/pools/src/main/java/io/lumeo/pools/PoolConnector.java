@@ -1,0 +1,21 @@
+package io.lumeo.pools;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// Opens a pool on demand. The pool is closed between uses, so that other processes can open it.
+public interface PoolConnector {
+  /// Opens the pool, or borrows it from the server in this process. The caller closes it.
+  ///
+  /// @throws io.lumeo.block.StorageException.Busy if another process has it open without serving it
+  PoolHandle connect() throws IOException;
+
+  /// Returns the command-line options that select the pool: `--dir /srv/pool`.
+  List<String> options();
+
+  /// How long planning waits for a volume's clients to disconnect.
+  default Duration clientGrace() {
+    return Duration.ZERO;
+  }
+}

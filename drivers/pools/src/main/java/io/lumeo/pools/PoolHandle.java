@@ -1,0 +1,281 @@
+package io.lumeo.pools;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.math.BigInteger;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD server.
+///
+/// Its mutators are neither planned nor audited, so only plan steps may call them. They identify
+/// volumes by thin ID, since names can be reused at any time. Not final, so that tests can inject
+/// failures. Thread-safe.
+public class PoolHandle implements Closeable {
+  /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
+  /// reaches it. The plain name is refused. No volume name contains a slash.
+  public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
+
+  /// More than any screen shows; each costs a metadata block read.
+  private static final int MAX_PARTS = 4096;
+
+  private final ThinVolumeManager volumes;
+  private final ExportController exportController;
+
+  /// Takes ownership of the pool and closes it with this handle.
+  public PoolHandle(ThinVolumeManager volumes, ExportController exportController) {
+    this.volumes = volumes;
+    this.exportController = exportController;
+  }
+
+  /// Opens an unserved pool, read-only if its file system is read-only.
+  ///
+  /// @throws IOException if the pool is missing, in use or damaged
+  public static PoolHandle open(PoolFiles files) throws IOException {
+    try {
+      return new PoolHandle(ThinVolumeManager.open(files, null), ExportController.NONE);
+    } catch (StorageException.ReadOnly _) {
+      return new PoolHandle(ThinVolumeManager.openReadOnly(files), ExportController.NONE);
+    }
+  }
+
+  /// A view of this pool whose close leaves it open.
+  public PoolHandle nonClosingView() {
+    return new PoolHandle(volumes, exportController) {
+      @Override
+      public void close() {}
+    };
+  }
+
+  public ThinVolumeManager volumes() {
+    return volumes;
+  }
+
+  /// Volumes, clones and snapshots, by name.
+  public List<ThinVolume> list() {
+    return volumes.list().stream().sorted(Comparator.comparing(ThinVolume::name)).toList();
+  }
+
+  /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
+  ///
+  /// @throws IOException if the pool cannot be read
+  public static ExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
+    var index = new PoolState.VolumeIndex(volumes.list(), volumes::uuid, Map.of());
+    return new PoolState(
+            new PoolHandle(volumes, ExportController.NONE).summary(), index, List.of(), Instant.EPOCH)
+        .exportNames();
+  }
+
+  /// Returns the NBD exports; empty if no server is running.
+  ///
+  /// @throws IOException if they cannot be listed
+  public List<ExportView> exports() throws IOException {
+    return exportController.exports();
+  }
+
+  /// The pool's details. Unlike [#summary] this passes over all volumes.
+  ///
+  /// @throws IOException if the pool cannot be read
+  public ThinPoolView pool() throws IOException {
+    var summary = summary();
+    var capacity = volumes.capacity();
+    var status = summary.status();
+    var options = summary.options();
+    var extension = options.autoExtension();
+    return new ThinPoolView(
+        summary.name(),
+        absolute(volumes.files().metadata()),
+        absolute(volumes.files().data()),
+        status.mode(),
+        status.needsCheck(),
+        new BigInteger(Long.toUnsignedString(status.transactionId())),
+        status.dataBlockBytes(),
+        status.dataTotalBytes(),
+        status.dataUsedBytes(),
+        status.dataFreeBytes(),
+        status.metadataTotalBytes(),
+        status.metadataUsedBytes(),
+        summary.lowWaterBytes(),
+        options.discard(),
+        options.zeroNewBlocks(),
+        options.readOnly(),
+        options.errorIfNoSpace(),
+        options.noSpaceTimeout().toSeconds(),
+        options.commitPeriod().toSeconds(),
+        extension == null ? null : extension.stepBytes(),
+        extension == null ? null : extension.maximumBytes(),
+        capacity.volumeCount(),
+        capacity.snapshotCount(),
+        capacity.virtualBytes(),
+        capacity.overProvisioning(),
+        capacity.overProvisioningWithoutSnapshots(),
+        status.snapshotTime(),
+        status.snapshotTicksLeft(),
+        status.heldRoot(),
+        summary.sequence(),
+        summary.uuid());
+  }
+
+  PoolSummary summary() throws IOException {
+    var file = volumes.files().metadata().getFileName().toString();
+    return new PoolSummary(
+        file.endsWith(".meta") ? file.substring(0, file.lastIndexOf('.')) : file,
+        volumes.uuid().toString(),
+        volumes.changeCount(),
+        volumes.status(),
+        volumes.options());
+  }
+
+  /// The caller may have another working directory. The last component is not resolved, so a device
+  /// link keeps its name.
+  private static String absolute(Path file) throws IOException {
+    var directory = requireNonNull(file.toAbsolutePath().getParent());
+    return directory.toRealPath().resolve(file.getFileName()).toString();
+  }
+
+  /// Commits and returns the dm-thin status line, as the kernel does.
+  ///
+  /// @throws IOException if the commit fails
+  public PoolStatusLineView status() throws IOException {
+    long sectors = volumes.status().dataTotalBytes() / UnitFormat.SECTOR_BYTES;
+    return new PoolStatusLineView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
+  }
+
+  /// Returns the allocation map of the data device in at most `parts` regions.
+  ///
+  /// @throws StorageException.InvalidArgument unless `parts` is 1 to 4096
+  public AllocationView allocation(int parts) throws IOException {
+    if (parts < 1 || parts > MAX_PARTS) {
+      throw new StorageException.InvalidArgument(
+          "invalid number of parts %d: expected 1 to %d".formatted(parts, MAX_PARTS));
+    }
+    var status = volumes.status();
+    return new AllocationView(
+        Math.ceilDiv(status.dataTotalBlocks(), parts) * status.dataBlockBytes(),
+        volumes.usedBytes(parts).stream().map(AllocationPart::new).toList());
+  }
+
+  /// Runs one action, resolving its UUIDs in `state`.
+  ///
+  /// @return the bytes reclaimed by a trim, otherwise 0
+  long run(PoolAction action, PoolState state, PoolProgressMonitor progress) throws IOException {
+    switch (action) {
+      case PoolAction.CreateVolume a ->
+          volumes.createVolume(
+              a.name(), a.sizeBytes(), a.tags(), a.quotaBytes(), a.externalOrigin());
+      case PoolAction.Snapshots a ->
+          volumes.createSnapshots(
+              a.snapshots().stream()
+                  .map(one ->
+                      new ThinVolumeManager.SnapshotRequest(
+                          one.name(), state.get(one.originUuid()).id(), one.tags()))
+                  .toList());
+      case PoolAction.Clone a ->
+          volumes.createClone(a.name(), state.get(a.originUuid()).id(), a.tags(), a.quotaBytes());
+      case PoolAction.UndoCreate a ->
+          delete(state.findCreatedBy(a.name(), a.plan()).orElseThrow(), progress);
+      case PoolAction.Delete a -> delete(state.get(a.uuid()), progress);
+      case PoolAction.Resize a -> resize(state.get(a.uuid()), a.sizeBytes());
+      case PoolAction.Quota a -> volumes.setQuota(state.get(a.uuid()).id(), a.bytes());
+      case PoolAction.Freeze a -> {
+        var volume = state.get(a.uuid());
+        exportController.runExclusively(volume, () -> volumes.freeze(volume.id()));
+      }
+      case PoolAction.Relabel a -> relabel(state.get(a.uuid()), a.newName(), a.newTags());
+      case PoolAction.RollBack a ->
+          rollBack(state.get(a.uuid()), state.get(a.snapshotUuid()), progress);
+      case PoolAction.Trim a -> {
+        return trim(state.get(a.uuid()), progress);
+      }
+      case PoolAction.ExtendData a -> volumes.extendData(a.sizeBytes());
+      case PoolAction.ExtendMetadata a -> volumes.extendMetadata(a.sizeBytes());
+      case PoolAction.Configure a ->
+          volumes.setOptions(
+              PoolOptionsUpdater.apply(
+                  a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
+      case PoolAction.Message a -> volumes.message(a.text());
+    }
+    return 0;
+  }
+
+  /// Resizes a volume.
+  ///
+  /// @throws StorageException.Busy if it would shrink while it has clients, or if its size has
+  ///     changed since `volume` was read, so that an extension never shrinks it
+  public void resize(ThinVolume volume, long sizeBytes) throws IOException {
+    if (sizeBytes < volume.sizeBytes()) {
+      exportController.runExclusively(volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
+    } else {
+      volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes);
+    }
+  }
+
+  /// Sets the name and all tags atomically.
+  ///
+  /// @throws StorageException.Busy if this moves a volume with clients to the trash
+  public void relabel(ThinVolume volume, String name, Set<String> tags) throws IOException {
+    if (VolumeTags.isInTrash(tags) && !VolumeTags.isInTrash(volume.tags())) {
+      exportController.runExclusively(volume, () -> volumes.relabel(volume.id(), name, tags));
+    } else {
+      volumes.relabel(volume.id(), name, tags);
+    }
+  }
+
+  /// Replaces a volume's content with the snapshot's.
+  ///
+  /// @throws StorageException.Busy if the volume has clients
+  /// @throws InterruptedIOException if canceled before it starts
+  public void rollBack(ThinVolume volume, ThinVolume snapshot, PoolProgressMonitor progress) throws IOException {
+    if (!progress.update(0, 1)) {
+      throw new InterruptedIOException("the rollback was stopped before any change was made");
+    }
+    exportController.runExclusively(volume, () -> volumes.rollback(volume.id(), snapshot.id()));
+    volumes.reclaim(progress);
+    progress.update(1, 1);
+  }
+
+  /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.
+  ///
+  /// @throws IOException if the volume cannot be read or modified
+  public long trim(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
+    return volumes.trimZeroes(volume.id(), progress);
+  }
+
+  /// Deletes a volume. Holds are checked here too, because undo steps are not validated.
+  ///
+  /// @throws StorageException.Busy if it is held or has clients
+  public void delete(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
+    try {
+      VolumeTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
+    } catch (StorageSystemException.Refused e) {
+      throw new StorageException.Busy(String.valueOf(e.getMessage()));
+    }
+    exportController.runExclusively(
+        volume,
+        () -> {
+          volumes.delete(volume.id(), progress);
+          return volume;
+        });
+  }
+
+  @Override
+  public void close() throws IOException {
+    volumes.close();
+  }
+}

@@ -1,0 +1,240 @@
+package io.lumeo.pools;
+
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.thin.DiscardMode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Converts a Lumeo pool to the storage model.
+final class PoolInventoryMapper {
+  private static final PoolTraits TRAITS =
+      new PoolTraits(
+          "Lumeo pool",
+          true,
+          false,
+          null,
+          false,
+          null,
+          SnapshotNamingRules.DEFAULT,
+          new PoolRemedies(
+              Map.of("activate", RemedyAction.SERVE_POOL),
+              "Stop the process that has the pool open, then check the pool.",
+              RemedyAction.CHECK_POOL.of().readOnly(),
+              Remedy.manual("Free some space on the file system that holds the files of {name}.")));
+
+  private static final int MIN_THRESHOLD_PERCENT = 50;
+  private static final int MAX_THRESHOLD_PERCENT = 99;
+  private static final Pattern EXPORT_NAME = Pattern.compile("(://[^/]*/)[^?]*");
+
+  private static final Set<StorageCapability> VOLUME_CAPABILITIES =
+      commonAnd(StorageCapability.EXTEND_ONLINE, StorageCapability.SHRINK, StorageCapability.QUOTA, StorageCapability.TRIM);
+  private static final Set<StorageCapability> SNAPSHOT_CAPABILITIES = commonAnd();
+  private static final Set<StorageCapability> ROLLBACK_SNAPSHOT_CAPABILITIES = commonAnd(StorageCapability.ROLL_BACK);
+
+  private final PoolState state;
+
+  /// The health shared by all volumes.
+  private final HealthStatus health;
+
+  /// Built for the first address.
+  private @Nullable ExportNameResolver exportNames;
+
+  private PoolInventoryMapper(PoolState state) {
+    this.state = state;
+    var ofPool = state.pool().health();
+    this.health = ofPool.state() == HealthStatus.State.FAILED ? ofPool : HealthStatus.ok();
+  }
+
+  static Inventory of(String system, PoolState state) {
+    var mapping = new PoolInventoryMapper(state);
+    return new Inventory(
+        system,
+        state.takenAt(),
+        List.of(mapping.pool()),
+        state.volumes().stream().map(mapping::volume).map(Volume::resolveAlias).toList(),
+        List.of(),
+        List.of());
+  }
+
+  /// Returns the usage of the pool, followed by that of each volume.
+  static List<UsageSample> usage(PoolState state) {
+    var mapping = new PoolInventoryMapper(state);
+    var pool = state.pool();
+    var samples = new ArrayList<UsageSample>();
+    samples.add(new UsageSample(pool.uuid(), data(pool), metadata(pool), pool.health()));
+    for (var volume : state.volumes()) {
+      samples.add(new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health));
+    }
+    return samples;
+  }
+
+  private Pool pool() {
+    var pool = state.pool();
+    return new Pool(
+        pool.uuid(),
+        pool.name(),
+        TRAITS,
+        null,
+        data(pool),
+        metadata(pool),
+        pool.status().dataBlockBytes(),
+        pool.sequence(),
+        autoExtend(pool),
+        new TreeSet<>(),
+        pool.health(),
+        capabilities(),
+        RaidLayout.LINEAR,
+        options(pool),
+        null);
+  }
+
+  private static Pool.Options options(PoolSummary pool) {
+    var options = pool.options();
+    var extension = options.autoExtension();
+    return new Pool.Options(
+        PoolOptionsUpdater.formatDiscardMode(options.discard()),
+        options.zeroNewBlocks(),
+        options.errorIfNoSpace(),
+        pool.lowWaterBytes(),
+        options.readOnly(),
+        options.noSpaceTimeout().toSeconds(),
+        extension == null ? 0 : extension.stepBytes(),
+        extension == null ? null : extension.maximumBytes(),
+        options.commitPeriod().toSeconds());
+  }
+
+  private static SpaceUsage data(PoolSummary pool) {
+    return usage(pool.status().dataTotalBytes(), pool.status().dataUsedBytes());
+  }
+
+  private static SpaceUsage metadata(PoolSummary pool) {
+    return usage(pool.status().metadataTotalBytes(), pool.status().metadataUsedBytes());
+  }
+
+  private static SpaceUsage usage(long sizeBytes, long usedBytes) {
+    return new SpaceUsage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
+  }
+
+  /// Always monitored: the process that writes to the pool also extends it.
+  private static Pool.@Nullable AutoExtendRule autoExtend(PoolSummary pool) {
+    var extension = pool.options().autoExtension();
+    if (extension == null) {
+      return null;
+    }
+    int free = percent(pool.lowWaterBytes(), pool.status().dataTotalBytes());
+    return new Pool.AutoExtendRule(
+        Math.clamp(100L - free, MIN_THRESHOLD_PERCENT, MAX_THRESHOLD_PERCENT),
+        Math.max(1, percent(extension.stepBytes(), pool.status().dataTotalBytes())),
+        true,
+        extension.maximumBytes());
+  }
+
+  private static int percent(long part, long total) {
+    return total == 0 ? 0 : (int) Math.round(100.0 * part / total);
+  }
+
+  private Set<StorageCapability> capabilities() {
+    if (!state.pool().isWritable()) {
+      return Set.of();
+    }
+    var supported =
+        EnumSet.of(
+            StorageCapability.THIN_SNAPSHOT,
+            StorageCapability.CROSS_POOL_SNAPSHOTS,
+            StorageCapability.EXTEND_DATA,
+            StorageCapability.EXTEND_METADATA,
+            StorageCapability.QUOTA,
+            StorageCapability.EXTERNAL_ORIGIN,
+            StorageCapability.AUTO_EXTEND);
+    if (state.pool().options().discard() != DiscardMode.IGNORE) {
+      supported.add(StorageCapability.TRIM);
+    }
+    return supported;
+  }
+
+  private Volume volume(io.lumeo.thin.volume.ThinVolume volume) {
+    var origin = state.origin(volume);
+    return new Volume(
+        state.uuid(volume),
+        volume.name(),
+        state.pool().uuid(),
+        volume.isSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN,
+        volume.sizeBytes(),
+        null,
+        data(volume),
+        origin,
+        VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
+        volume.tags(),
+        true,
+        !state.clients(volume).isEmpty(),
+        volume.isSnapshot(),
+        null,
+        health,
+        capabilities(volume, origin),
+        RaidLayout.LINEAR,
+        new Volume.Attributes(
+            address(volume),
+            volume.quotaBytes(),
+            volume.externalOrigin(),
+            null,
+            null,
+            state.sequence(volume)));
+  }
+
+  /// Snapshots are served by name but are not listed as exports. So every address is that of the
+  /// first export with the volume's name as its path.
+  private @Nullable String address(io.lumeo.thin.volume.ThinVolume volume) {
+    var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
+    if (served == null || VolumeTags.isInTrash(volume.tags())) {
+      return null;
+    }
+    if (exportNames == null) {
+      exportNames = state.exportNames();
+    }
+    return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
+  }
+
+  private SpaceUsage data(io.lumeo.thin.volume.ThinVolume volume) {
+    return usage(volume.sizeBytes(), state.mappedBytes(volume));
+  }
+
+  private Set<StorageCapability> capabilities(
+      io.lumeo.thin.volume.ThinVolume volume, @Nullable String origin) {
+    if (!state.pool().isWritable()) {
+      return Set.of();
+    }
+    if (!volume.isSnapshot()) {
+      return VOLUME_CAPABILITIES;
+    }
+    return origin != null && VolumeTags.copySourceIn(volume.tags()).isEmpty()
+        ? ROLLBACK_SNAPSHOT_CAPABILITIES
+        : SNAPSHOT_CAPABILITIES;
+  }
+
+  private static Set<StorageCapability> commonAnd(StorageCapability... more) {
+    var supported = EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH);
+    Collections.addAll(supported, more);
+    return Collections.unmodifiableSet(supported);
+  }
+}

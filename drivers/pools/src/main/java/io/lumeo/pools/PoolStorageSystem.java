@@ -1,0 +1,521 @@
+package io.lumeo.pools;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanExecutor;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.thin.volume.ThinVolume;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The storage system for a Lumeo pool that this process serves or opens on demand.
+///
+/// [PoolPlanner] plans changes from the pool state. A single-step plan is one engine commit and
+/// runs directly; longer plans run through [PlanExecutor] with a journal in the state directory.
+/// Thread-safe. Changes that could lose data are serialized across all processes that share the
+/// state directory.
+public final class PoolStorageSystem implements StorageSystem {
+  /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
+  private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
+
+  private final String name;
+  private final PlanJournal<PoolPlanStep> journal;
+  private final List<String> options;
+  private final PoolLockManager locks;
+  private final InstantSource clock;
+  private final RandomGenerator random;
+
+  /// The last full read of the pool.
+  private volatile @Nullable PoolState lastState;
+
+  private final SharedPoolConnection connections;
+  private final Duration clientGrace;
+  private final FileSystemInspector host;
+
+  /// Creates a system without volume inspection.
+  ///
+  /// @param name unique within the state directory: letters, digits and `._-`
+  /// @param access opens the pool
+  /// @param stateDirectory durable storage for journals and locks
+  /// @param random generates plan IDs
+  public PoolStorageSystem(
+      String name,
+      PoolConnector access,
+      Path stateDirectory,
+      InstantSource clock,
+      RandomGenerator random) {
+    this(name, access, FileSystemInspector.NONE, stateDirectory, clock, random);
+  }
+
+  /// Creates a system whose volumes `host` inspects.
+  public PoolStorageSystem(
+      String name,
+      PoolConnector access,
+      FileSystemInspector host,
+      Path stateDirectory,
+      InstantSource clock,
+      RandomGenerator random) {
+    if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
+      throw new IllegalArgumentException("invalid system name '%s'".formatted(name));
+    }
+    this.name = name;
+    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolPlanStep.class);
+    this.options = access.options();
+    this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
+    this.clock = clock;
+    this.random = random;
+    this.connections = new SharedPoolConnection(access);
+    this.clientGrace = access.clientGrace();
+    this.host = host;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public boolean isInventoryCheap() {
+    return true;
+  }
+
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    return PoolInventoryMapper.of(name, readState());
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    return connections.acquire();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+    return withPool(pool -> {
+      if (pool.summary().uuid().equals(uuid)) {
+        return JsonRecordMapper.fields(pool.pool());
+      }
+      var state = readState(pool);
+      var volume = PoolChangeValidator.requireVolume(state, uuid);
+      return JsonRecordMapper.fields(new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
+    });
+  }
+
+  /// @param id the number of its thin device
+  private record VolumeDetails(int id, long snapshotTime) {}
+
+  @Override
+  public List<UsageSample> usage() throws StorageSystemException {
+    return PoolInventoryMapper.usage(readState());
+  }
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    return withPool(service -> {
+      var state = readState(service);
+      PoolChangeValidator.requirePool(state, pool);
+      var snapshots = state.volumes().stream().filter(ThinVolume::isSnapshot).toList();
+      return computeExclusiveBytes(service, state, snapshots, ProgressMonitor.none()).entrySet().stream()
+          .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
+          .toList();
+    });
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    return withPool(pool -> {
+      var state = readState(pool);
+      var wanted = state.volumes().stream().filter(one -> volumes.contains(state.uuid(one)));
+      return computeExclusiveBytes(pool, state, wanted.toList(), progress);
+    });
+  }
+
+  private static Map<String, Long> computeExclusiveBytes(
+      PoolHandle pool, PoolState state, List<ThinVolume> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    var bytes = new LinkedHashMap<String, Long>();
+    for (var volume : volumes) {
+      var action = "compute the exclusive space of '%s'".formatted(volume.name());
+      io.lumeo.thin.PoolProgressMonitor engineProgress =
+          (done, total) -> {
+            if (volumes.size() == 1) {
+              progress.report(action, done, total);
+            }
+            return !progress.isCancelled();
+          };
+      progress.report(action, bytes.size(), volumes.size());
+      if (progress.isCancelled()) {
+        throw new StorageSystemException.Cancelled(
+            "the space calculation was stopped before '%s'".formatted(volume.name()));
+      }
+      try {
+        bytes.put(state.uuid(volume), pool.volumes().usage(volume.id(), engineProgress).exclusiveBytes());
+      } catch (StorageException.NotFound _) {
+        // It was deleted since it was listed, and is left out.
+      } catch (IOException e) {
+        throw IoExceptionMapper.map(action, e);
+      }
+    }
+    return bytes;
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+    return delta(snapshot, base, 0, Integer.MAX_VALUE);
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
+    return withPool(pool -> {
+      var state = readState(pool);
+      var newer = PoolChangeValidator.requireVolume(state, snapshot).name();
+      var older = base == null ? null : PoolChangeValidator.requireVolume(state, base).name();
+      try {
+        var written = new ArrayList<VolumeRange>();
+        var emptied = new ArrayList<VolumeRange>();
+        pool.volumes()
+            .changes(
+                newer,
+                older,
+                begin,
+                (offset, lengthBytes, kind) -> {
+                  (kind == ExtentState.HOLE ? emptied : written)
+                      .add(new VolumeRange(offset, lengthBytes));
+                  return written.size() + emptied.size() < limit;
+                });
+        return new SnapshotDelta(written, emptied);
+      } catch (IOException e) {
+        throw IoExceptionMapper.map("list the changed blocks of '%s'".formatted(newer), e);
+      }
+    });
+  }
+
+  @Override
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+    return withPool(pool -> {
+      var volume = PoolChangeValidator.requireVolume(readState(pool), snapshot);
+      if (!volume.isSnapshot()) {
+        return List.of();
+      }
+      var found = new ArrayList<VolumeRange>();
+      pool.volumes()
+          .inherited(
+              volume.name(),
+              (offset, lengthBytes, _) -> {
+                found.add(new VolumeRange(offset, lengthBytes));
+                return found.size() < MAX_UNMODIFIED_EXTENTS;
+              });
+      return found;
+    });
+  }
+
+  /// An unserved pool stays open, and locked against other processes, until the result is closed.
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    try {
+      var use = connections.acquire();
+      try {
+        var found = PoolChangeValidator.requireVolume(readState(use.pool()), volume);
+        BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
+        return new BlockDeviceRangeChannel(
+            found.name(), use.pool().volumes().open(found.id()), use, parts);
+      } catch (IOException | StorageSystemException | RuntimeException e) {
+        use.close();
+        throw e;
+      }
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("open a volume of " + name, e);
+    }
+  }
+
+  private PoolState readState() throws StorageSystemException {
+    return withPool(this::readState);
+  }
+
+  private PoolState readState(PoolHandle pool) throws StorageSystemException {
+    try {
+      var state = PoolState.read(pool, clock.instant());
+      lastState = state;
+      return state;
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the pool state", e);
+    }
+  }
+
+  /// Returns the state needed to plan a change. Volumes are listed only if they have changed, and
+  /// never for a snapshot of a known volume.
+  private PoolState stateFor(Change change, PoolHandle pool) throws StorageSystemException {
+    var last = lastState;
+    if (last == null) {
+      return readState(pool);
+    }
+    try {
+      // Policies take many snapshots in a row, and each moves the sequence.
+      if (change instanceof Change.CreateSnapshot one && last.volume(one.volume()).isPresent()) {
+        var names =
+            List.of(
+                last.get(one.volume()).name(),
+                one.name(),
+                SnapshotAliasMapper.alias(one.volume(), one.name()));
+        var few = PoolState.readNamed(names, pool, clock.instant());
+        if (few.volume(one.volume()).isPresent()) {
+          return few;
+        }
+      }
+      var state = last.refreshed(pool, PoolPlanner.dependsOnClients(change), clock.instant());
+      if (state.pool().sequence() != last.pool().sequence()) {
+        lastState = state;
+      }
+      return state;
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the pool state", e);
+    }
+  }
+
+  @FunctionalInterface
+  private interface PoolTask<T> {
+    T run(PoolHandle pool) throws StorageSystemException, IOException;
+  }
+
+  /// Opens the pool for the time of `work`.
+  private <T> T withPool(PoolTask<T> work) throws StorageSystemException {
+    try (var use = connections.acquire()) {
+      return work.run(use.pool());
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("reach the pool of " + name, e);
+    }
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    // A snapshot needs only three names, which are always reread.
+    return change instanceof Change.CreateSnapshot
+        ? planFromCachedState(change)
+        : plan(readState(), change);
+  }
+
+  @Override
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
+    return plan(withPool(pool -> stateFor(change, pool)), change);
+  }
+
+  private ExecutablePlan<PoolPlanStep> prepare(PoolState state, Change change, PlanId id) throws StorageSystemException {
+    return new PoolPlanner(state, id, options)
+        .plan(change)
+        .build(name, change, state.pool().uuid(), state.pool().sequence());
+  }
+
+  /// Retries briefly, because a client that has just disconnected may still be listed.
+  private Plan plan(PoolState first, Change change) throws StorageSystemException {
+    var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
+    for (var state = first; ; state = withPool(pool -> stateFor(change, pool))) {
+      try {
+        return prepare(state, change, PlanId.generate(clock.instant(), random)).plan();
+      } catch (StorageSystemException.Busy inUse) {
+        if (clientGrace.isZero() || !waiting.awaitNextAttempt()) {
+          throw inUse;
+        }
+      }
+    }
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    var state = lastState;
+    return state == null
+        ? StorageSystem.super.preview(change)
+        : prepare(state, change, PlanId.generate(clock.instant(), random)).plan();
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    plan.checkBelongsTo(name);
+    if (plan.isEmpty()) {
+      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+    }
+    PoolTask<PlanOutcome> work =
+        pool -> {
+          var state = stateFor(plan.change(), pool);
+          return run(pool, state, replan(plan, state), progress);
+        };
+    return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : withPool(work);
+  }
+
+  private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work) throws StorageSystemException {
+    try (var _ = locks.acquire(uuid, "the pool of " + name)) {
+      return withPool(work);
+    }
+  }
+
+  private PlanOutcome run(PoolHandle pool, PoolState state, ExecutablePlan<PoolPlanStep> prepared, ProgressMonitor progress)
+      throws StorageSystemException {
+    return prepared.steps().size() == 1
+        ? new PoolStepRunner(pool, clock, new PlanId(prepared.plan().id()), state)
+            .runSingle(prepared, progress)
+        : execution(pool, progress, PlanJournalEntry.begin(prepared, clock.instant()), state).run();
+  }
+
+  private PlanExecutor<PoolPlanStep> execution(
+      PoolHandle pool, ProgressMonitor progress, PlanJournalEntry<PoolPlanStep> entry, PoolState state) {
+    var steps = new PoolStepRunner(pool, clock, new PlanId(entry.id()), state);
+    return new PlanExecutor<>(steps, journal, progress, entry);
+  }
+
+  /// Rebuilds the plan from the current state and checks that it is unchanged. A single-step plan
+  /// tolerates changes to other volumes, so concurrent clients do not conflict.
+  private ExecutablePlan<PoolPlanStep> replan(Plan plan, PoolState state) throws StorageSystemException {
+    PoolChangeValidator.requirePool(state, plan.pool());
+    if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
+      throw new StalePlan(
+          "the pool of %s is at sequence %d and the plan was made at %d; plan again"
+              .formatted(name, state.pool().sequence(), plan.sequence()));
+    }
+    var prepared = prepare(state, plan.change(), new PlanId(plan.id()));
+    plan.checkSameAs(prepared.plan());
+    return prepared;
+  }
+
+  // --- interrupted plans
+
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    var pending = journal.unfinished();
+    try {
+      return Stream.concat(pending.stream(), inspections().leftovers().stream()).toList();
+    } catch (StorageSystemException.Unreachable unreachable) {
+      // Leftovers are found once the pool is reachable again.
+      return pending;
+    }
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+    boolean isClean =
+        journal.unfinished().isEmpty()
+            && seen.volumes().stream().noneMatch(volume -> volume.tags().contains(VolumeTags.VERIFY));
+    return isClean ? List.of() : unfinishedPlans();
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+    var plan = unfinished.plan();
+    plan.checkBelongsTo(name);
+    return CloneBasedInspector.isLeftover(unfinished)
+        ? inspections().removeLeftover(unfinished)
+        : recover(unfinished, progress, PlanExecutor::resume);
+  }
+
+  @Override
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+    return recover(unfinished, progress, PlanExecutor::undo);
+  }
+
+  @FunctionalInterface
+  private interface RecoveryAction {
+    PlanOutcome apply(PlanExecutor<PoolPlanStep> pending) throws StorageSystemException;
+  }
+
+  private PlanOutcome recover(UnfinishedPlan unfinished, ProgressMonitor progress, RecoveryAction recovery)
+      throws StorageSystemException {
+    var plan = unfinished.plan();
+    plan.checkBelongsTo(name);
+    try (var _ = locks.acquire(plan.pool(), "the pool of " + name)) {
+      var entry = journal.loadForResume(plan.id());
+      if (entry.isEmpty()) {
+        return PlanOutcome.alreadyFinished(plan.id());
+      }
+      return withPool(pool -> {
+        var state = readState(pool);
+        PoolChangeValidator.requirePool(state, plan.pool());
+        return recovery.apply(execution(pool, progress, entry.get(), state));
+      });
+    }
+  }
+
+  // --- inspections
+
+  @Override
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+    return inspections().inspect(request, progress);
+  }
+
+  /// Opens the volumes of a pool by their names.
+  @FunctionalInterface
+  public interface VolumeOpener {
+    /// Opens a volume.
+    ///
+    /// @throws IOException if it does not exist or cannot be opened
+    BlockDevice open(String name) throws IOException;
+  }
+
+  /// Returns an inspector that uses this host and these locks, creates clones through `server` and
+  /// opens them with `devices`.
+  public CloneBasedInspector inspectionsThrough(StorageSystem server, VolumeOpener devices) {
+    return inspections(server, viewer(devices));
+  }
+
+  private CloneBasedInspector.CloneViewer viewer(VolumeOpener devices) {
+    return (inspection, clone, request, progress) -> {
+      try (var device = devices.open(clone.name())) {
+        return host.inspect(inspection, device, request, progress);
+      } catch (IOException e) {
+        throw IoExceptionMapper.map("reach the pool of " + name, e);
+      }
+    };
+  }
+
+  private CloneBasedInspector inspections() {
+    return inspections(
+        this,
+        (inspection, clone, request, progress) ->
+            withPool(pool ->
+                viewer(pool.volumes()::open).inspectClone(inspection, clone, request, progress)));
+  }
+
+  private CloneBasedInspector inspections(StorageSystem pool, CloneBasedInspector.CloneViewer viewer) {
+    return new CloneBasedInspector(
+        pool, viewer, host::removeLeftover, locks, () -> PlanId.generate(clock.instant(), random));
+  }
+}
