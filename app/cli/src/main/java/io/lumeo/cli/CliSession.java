@@ -5,7 +5,7 @@ import io.lumeo.service.ChangeReport;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemSelector;
 import java.time.Duration;
@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 /// The state that all commands share. It turns options into a service context and prints common
 /// kinds of results. Each `print` method returns the exit code.
 public record CliSession(ProcessEnvironment environment, Console console, StopSignal stop) {
-  public LocalContext context(ConfigurationOptions options) {
+  public LocalServiceContext context(ConfigurationOptions options) {
     return context(options, false);
   }
 
   /// The context of a command that asks for confirmation.
   ///
   /// @param yes whether `--yes` was given
-  public LocalContext context(ConfigurationOptions options, boolean yes) {
+  public LocalServiceContext context(ConfigurationOptions options, boolean yes) {
     return context(options.selector(), options.output(), options.isDryRun(), yes);
   }
 
-  public LocalContext context(SystemSelector selector, Output output, boolean dryRun, boolean yes) {
-    return new LocalContext(environment, selector, new ConsoleRequester(this, output, dryRun, yes));
+  public LocalServiceContext context(SystemSelector selector, Output output, boolean dryRun, boolean yes) {
+    return new LocalServiceContext(environment, selector, new ConsoleRequester(this, output, dryRun, yes));
   }
 
-  public LocalContext context(ChangeOptions options) {
+  public LocalServiceContext context(ChangeOptions options) {
     var requester =
         new ConsoleRequester(this, options.output(), options.dryRun, options.isConfirmed()) {
           @Override
@@ -45,11 +45,11 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
           }
 
           @Override
-          public void partlyDone(ChangeReport report) {
+          public void onPartialCompletion(ChangeReport report) {
             print(options, report);
           }
         };
-    return new LocalContext(environment, options.selector(), requester);
+    return new LocalServiceContext(environment, options.selector(), requester);
   }
 
   public Printer printer(ConfigurationOptions options) {
@@ -98,7 +98,7 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
 
   /// Explains how to create a pool, if the user has selected no system.
   public void sayHowToBegin(SystemOptions options) {
-    if (options.output().isForPeople() && !options.selector().choosesSystem()) {
+    if (options.output().isForPeople() && !options.selector().selectsSystem()) {
       console.warn(
           "no pool found; create one with 'lumeo up', or specify its directory with --dir");
     }

@@ -14,7 +14,7 @@ public class ConfigurationOptions {
       "Configuration file (default: $LUMEO_CONFIG, then the pool's own, then"
           + " /etc/lumeo/lumeo.yaml).";
 
-  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocationOptions.DIRECTORY)
   @Nullable Path directory;
 
   @Option(names = "--config", paramLabel = "FILE", description = FILE)

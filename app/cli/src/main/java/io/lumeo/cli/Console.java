@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UrlCredentialMasker;
-import io.lumeo.service.Declined;
+import io.lumeo.service.ConfirmationDeclinedException;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -76,7 +76,7 @@ public record Console(
   /// @param consented whether `--yes` was given
   /// @param loss the consequence, as a clause
   /// @throws StorageException.InvalidArgument if the console is not interactive
-  /// @throws Declined if the answer is not yes
+  /// @throws ConfirmationDeclinedException if the answer is not yes
   public void requireConsent(boolean consented, String loss) throws IOException {
     if (consented) {
       return;
@@ -86,7 +86,7 @@ public record Console(
           "confirmation required: " + loss + "; use --yes to proceed");
     }
     if (!confirm(loss + ". Continue?")) {
-      throw new Declined();
+      throw new ConfirmationDeclinedException();
     }
   }
 

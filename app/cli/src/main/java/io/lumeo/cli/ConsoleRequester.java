@@ -1,14 +1,14 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ProgressScope;
-import io.lumeo.service.Requester;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /// Connects a service to the console: prompts, warnings, progress and Ctrl-C.
-class ConsoleRequester implements Requester {
+class ConsoleRequester implements UserInteraction {
   private final CliSession session;
   private final Output output;
   private final boolean dryRun;
@@ -52,21 +52,21 @@ class ConsoleRequester implements Requester {
   }
 
   @Override
-  public ProgressScope progress(Activity activity) {
+  public ProgressScope progress(ProgressKind activity) {
     var console = session.console();
     boolean watched = output.isWatched(console);
-    if (activity == Activity.STEPS) {
+    if (activity == ProgressKind.STEPS) {
       return new ProgressBar(
-          console.err(), watched, () -> stop().isAsked() || Thread.currentThread().isInterrupted());
+          console.err(), watched, () -> stop().isRequested() || Thread.currentThread().isInterrupted());
     }
     stop().arm();
     var unwatched =
-        activity == Activity.MIGRATION ? TransferLine.Style.LOGGED : TransferLine.Style.HIDDEN;
+        activity == ProgressKind.MIGRATION ? TransferLine.Style.LOGGED : TransferLine.Style.HIDDEN;
     transfer =
         new TransferLine(
             console.err(),
             watched ? TransferLine.Style.REDRAWN : unwatched,
-            stop()::isAsked,
+            stop()::isRequested,
             session.environment().time());
     return transfer;
   }

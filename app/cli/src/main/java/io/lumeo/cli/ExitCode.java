@@ -68,7 +68,7 @@ public enum ExitCode {
 
   /// Combines the results of several hosts.
   public static int overall(HostResults<?> results) {
-    var codes = new ArrayList<>(Collections.nCopies(results.answered(), OK.code));
+    var codes = new ArrayList<>(Collections.nCopies(results.reachableCount(), OK.code));
     results.failures().forEach(failure -> codes.add(of(failure).code));
     return overall(codes);
   }

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.Declined;
+import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.SizeChange;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -281,7 +281,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
 
   /// Prints the error and returns the exit code.
   int fail(Exception e) {
-    if (e instanceof Declined declined) {
+    if (e instanceof ConfirmationDeclinedException declined) {
       console.warn(String.valueOf(declined.getMessage()));
       return ExitCode.UNEXPECTED.code();
     }

@@ -47,7 +47,7 @@ public record RunLine(
               "would",
               message,
               result.commands().isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE);
-      case WOULD -> of(result, "would", "would " + message, ExitCode.WOULD_CHANGE);
+      case DRY_RUN -> of(result, "would", "would " + message, ExitCode.WOULD_CHANGE);
       case UP_TO_DATE ->
           of(result, "done", "already up to date", ExitCode.OK);
       case REFUSED -> of(result, "refused", message, ExitCode.REFUSED);

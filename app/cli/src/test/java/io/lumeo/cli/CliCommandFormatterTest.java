@@ -3,7 +3,7 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.PrometheusRules;
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
@@ -47,7 +47,7 @@ class CliCommandFormatterTest {
 
   @Test
   void theRulesForPrometheusAreThoseOfTheTable() throws IOException {
-    var yaml = PrometheusRules.yaml(Rules.defaults());
+    var yaml = PrometheusRules.yaml(BuiltInAlertRules.defaults());
     var file = Repository.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
     if (Boolean.getBoolean("rewrite")) {
       Files.writeString(file, yaml);

@@ -6,7 +6,7 @@ import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -89,7 +89,7 @@ public final class CommandLineFixture {
         _ -> Optional.empty(),
         Path.of("/nonexistent/lumeo.yaml"),
         Path.of("/dev/null/state"),
-        new Connections() {
+        new HostConnector() {
           @Override
           public boolean hasLocalLvm() {
             return false;

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.service.StopSignal;
@@ -266,7 +266,7 @@ class PoolCheckTest {
     var console = console(closed, err);
     var entries =
         AllCommands.entries(
-            ProcessEnvironment.real(), console, StopSignal.NEVER, Watch.factory("1"));
+            ProcessEnvironment.real(), console, StopSignal.NEVER, AgentMonitoring.factory("1"));
 
     assertThat(Lumeo.run(console, entries, "pool", "dump", "" + metadata.path())).isEqualTo(1);
     assertThat(err.toString()).contains("cannot write the output");

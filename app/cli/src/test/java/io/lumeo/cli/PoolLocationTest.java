@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class PoolLocationTest {
   @Test
   void aCommandToPasteRepeatsOnlyADirectoryThatWasNamed() throws IOException {
-    var location = new PoolLocation(_ -> Optional.of("/srv/usual"));
+    var location = new PoolLocationOptions(_ -> Optional.of("/srv/usual"));
     assertThat(location.directory()).hasToString("/srv/usual");
     assertThat(location.directoryOption()).isEmpty();
 

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
@@ -44,7 +44,7 @@ class PoolPlanCommandsTest {
       volumes.createSnapshot("s", "v", Set.of(VolumeTags.MANAGED));
     }
     system =
-        new DirectoryPool(
+        new DirectoryPoolSystem(
             "pool", directory, directory.resolve("state"), InstantSource.system(), new Random(1));
   }
 

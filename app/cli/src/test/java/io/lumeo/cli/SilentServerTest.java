@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.OwnerToken;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -42,7 +42,7 @@ class SilentServerTest {
   }
 
   private void describe(int port) throws IOException {
-    Token.in(directory);
+    OwnerToken.readOrCreate(directory);
     new RunningServer(
             INSTANCE,
             ProcessHandle.current().pid(),
@@ -53,7 +53,7 @@ class SilentServerTest {
             null,
             "0.1.0",
             Instant.EPOCH,
-            NetworkNamespace.OWN)
+            NetworkNamespace.CURRENT)
         .write(directory);
   }
 
@@ -92,15 +92,15 @@ class SilentServerTest {
   }
 
   private void prove(Socket asked) throws IOException {
-    var challenge = readRequest(asked).getLast().replace(Token.CHALLENGE + ": ", "");
+    var challenge = readRequest(asked).getLast().replace(OwnerToken.CHALLENGE + ": ", "");
     var proof =
-        Token.read(directory)
+        OwnerToken.read(directory)
             .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
     asked
         .getOutputStream()
         .write(
             "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
-                .formatted(Token.PROOF, proof)
+                .formatted(OwnerToken.PROOF, proof)
                 .getBytes(StandardCharsets.US_ASCII));
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.ApiToken;
-import io.lumeo.accounts.oidc.ProviderReply;
+import io.lumeo.accounts.oidc.OidcCallback;
 import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
 import java.time.Instant;
@@ -18,7 +18,7 @@ public final class AccountBodies {
       @Nullable String user,
       @Nullable String password,
       @Nullable String link,
-      @Nullable ProviderReply provider) {
+      @Nullable OidcCallback provider) {
     public LogInRequest {
       var ways = Stream.of(user != null && password != null, link != null, provider != null);
       if (ways.filter(isGiven -> isGiven).count() != 1) {

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Accounts;
+import io.lumeo.accounts.AccountService;
 import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.CallerIdentity.AuthMethod;
@@ -8,7 +8,7 @@ import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.OwnerToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts the allowed host names, in lower case
 /// @param token the owner's token
 /// @param accounts the user accounts, or null if disabled
-record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts accounts) {
+record AccountCredentials(Set<String> hosts, OwnerToken token, @Nullable AccountService accounts) {
   static final String CSRF = "X-CSRF-Token";
 
   RequestAuthenticator authenticator() {
@@ -49,9 +49,9 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
 
   private Optional<CallerIdentity> byToken(HttpServerRequest request) {
     var authorization = request.header("Authorization");
-    if (token.isShownBy(authorization)) {
+    if (token.matches(authorization)) {
       return Optional.of(
-          new CallerIdentity(Accounts.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
+          new CallerIdentity(AccountService.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
     }
     if (accounts == null || !authorization.startsWith("Bearer ")) {
       return Optional.empty();

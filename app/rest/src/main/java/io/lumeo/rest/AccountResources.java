@@ -3,9 +3,9 @@ package io.lumeo.rest;
 import static io.lumeo.http.BodyType.many;
 import static io.lumeo.http.BodyType.one;
 
-import io.lumeo.accounts.Accounts;
-import io.lumeo.accounts.LogIn;
-import io.lumeo.accounts.Session;
+import io.lumeo.accounts.AccountService;
+import io.lumeo.accounts.LoginResult;
+import io.lumeo.accounts.UserSession;
 import io.lumeo.accounts.User;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
@@ -26,7 +26,7 @@ import io.lumeo.rest.AccountBodies.TokenRequest;
 import io.lumeo.rest.AccountBodies.TokenView;
 import io.lumeo.rest.AccountBodies.UserChange;
 import io.lumeo.rest.AccountBodies.UserRequest;
-import io.lumeo.service.client.DriverBodies.LinkView;
+import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// @param provider the OIDC login flow, or null
 /// @param all the routes of all groups
 record AccountResources(
-    Accounts accounts,
+    AccountService accounts,
     @Nullable ProviderLogIn provider,
     String instance,
     String version,
@@ -80,7 +80,7 @@ record AccountResources(
             .consumes(one(PasswordChange.class)),
         ApiRoute.of("POST", "/api/v1/links", "creates a one-time login link", _ -> link())
             .requireRole(UserRole.ADMINISTRATOR)
-            .creates(one(LinkView.class)),
+            .creates(one(LoginLinkView.class)),
         ApiRoute.of("GET", USERS, "lists the users", _ -> ApiResponse.ok(accounts.users()))
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(many(User.class)),
@@ -120,7 +120,7 @@ record AccountResources(
             : new SessionView(caller.name(), caller.role(), "", version, instance, null));
   }
 
-  private SessionView view(Session session) {
+  private SessionView view(UserSession session) {
     return new SessionView(
         session.user(), session.role(), session.csrf(), version, instance, session.expiresAt());
   }
@@ -128,19 +128,19 @@ record AccountResources(
   private ApiResponse logIn(RequestContext call) throws IOException {
     var request = call.body(LogInRequest.class);
     return switch (attempt(request, call)) {
-      case LogIn.Done(var session, var secret) ->
+      case LoginResult.Success(var session, var secret) ->
           ApiResponse.ok(view(session))
-              .withHeader("Set-Cookie", cookie(call).keep(secret, Accounts.SESSION))
+              .withHeader("Set-Cookie", cookie(call).keep(secret, AccountService.SESSION_LIFETIME))
               .withRecordable(new Entered(session.user(), session.role()));
-      case LogIn.Refused() ->
+      case LoginResult.InvalidCredentials() ->
           throw new HttpProblemException(
               ProblemCode.UNAUTHORIZED,
               request.link() == null
                   ? "user '%s' does not exist, or the password is wrong".formatted(request.user())
                   : "the link was already used or is older than ten minutes; until a"
                       + " user has a password, the server prints a new link at startup");
-      case LogIn.Barred(var why) -> throw new HttpProblemException(ProblemCode.UNAUTHORIZED, why);
-      case LogIn.TooMany(var pause) ->
+      case LoginResult.AccessDenied(var why) -> throw new HttpProblemException(ProblemCode.UNAUTHORIZED, why);
+      case LoginResult.RateLimited(var pause) ->
           throw new HttpProblemException(
               ProblemCode.TOO_MANY,
               "too many login attempts; try again in %d s".formatted(pause.toSeconds() + 1),
@@ -149,7 +149,7 @@ record AccountResources(
     };
   }
 
-  private LogIn attempt(LogInRequest request, RequestContext call) throws IOException {
+  private LoginResult attempt(LogInRequest request, RequestContext call) throws IOException {
     var address = call.caller().from();
     var user = request.user();
     var password = request.password();
@@ -202,7 +202,7 @@ record AccountResources(
   }
 
   private ApiResponse link() {
-    var link = new LinkView("/?link=" + accounts.link());
+    var link = new LoginLinkView("/?link=" + accounts.createLoginCode());
     return ApiResponse.created(link.path(), link).withRecordable(Map.of());
   }
 
@@ -244,7 +244,7 @@ record AccountResources(
       throw new StorageException.Unsupported(
           "%s has no password; create a user with a password instead".formatted(caller.name()));
     }
-    if (!accounts.isPassword(caller.name(), change.currentPassword(), caller.from())) {
+    if (!accounts.verifyPassword(caller.name(), change.currentPassword(), caller.from())) {
       throw new StorageException.Denied("the current password is incorrect");
     }
     accounts.changeUser(caller.name(), null, change.password());
@@ -260,7 +260,7 @@ record AccountResources(
   }
 
   private static boolean isUser(CallerIdentity caller) {
-    return caller.via() == CallerIdentity.AuthMethod.SESSION && !caller.name().equals(Accounts.OWNER);
+    return caller.via() == CallerIdentity.AuthMethod.SESSION && !caller.name().equals(AccountService.OWNER);
   }
 
   private ApiResponse removeUser(RequestContext call) throws IOException {

@@ -10,7 +10,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestRouter;
 import io.lumeo.http.BodyType;
 import io.lumeo.http.SlowRequestLog;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.OwnerToken;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -38,9 +38,9 @@ record Dispatcher(
     var ends = request.exchange().endpoints();
     return request
         .headers()
-        .find(Token.CHALLENGE)
+        .find(OwnerToken.CHALLENGE)
         .map(challenge -> credentials.token().proof(challenge, ends.remote(), ends.local()))
-        .map(proof -> answer.withHeader(Token.PROOF, proof))
+        .map(proof -> answer.withHeader(OwnerToken.PROOF, proof))
         .orElse(answer);
   }
 

@@ -6,7 +6,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,13 +42,13 @@ final class IdempotencyCache {
           CREATE INDEX reply_at ON reply (at);
           """);
 
-  private final Database database;
+  private final StateDatabase database;
   private final InstantSource clock;
 
   /// Distinguishes running requests from those interrupted by a crash.
   private final String run = UUID.randomUUID().toString();
 
-  IdempotencyCache(Database database, InstantSource clock) throws StateException {
+  IdempotencyCache(StateDatabase database, InstantSource clock) throws StateException {
     database.migrate("replies", SCRIPTS);
     this.database = database;
     this.clock = clock;

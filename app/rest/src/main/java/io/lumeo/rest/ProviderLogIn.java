@@ -1,14 +1,14 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Accounts;
+import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.ExternalIdentity;
-import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.LogIn;
-import io.lumeo.accounts.oidc.Attempt;
-import io.lumeo.accounts.oidc.Identity;
-import io.lumeo.accounts.oidc.Provider;
-import io.lumeo.accounts.oidc.ProviderException;
-import io.lumeo.accounts.oidc.ProviderReply;
+import io.lumeo.accounts.GroupRoleMapping;
+import io.lumeo.accounts.LoginResult;
+import io.lumeo.accounts.oidc.OidcLoginAttempt;
+import io.lumeo.accounts.oidc.OidcIdentity;
+import io.lumeo.accounts.oidc.OidcClient;
+import io.lumeo.accounts.oidc.OidcException;
+import io.lumeo.accounts.oidc.OidcCallback;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.HttpProblemException;
@@ -48,8 +48,8 @@ final class ProviderLogIn {
   private static final int MOST_KEPT = 1000;
 
   private final String name;
-  private final Provider provider;
-  private final GroupRoles roles;
+  private final OidcClient provider;
+  private final GroupRoleMapping roles;
   private final Map<String, String> tokens =
       Collections.synchronizedMap(
           new LinkedHashMap<>() {
@@ -61,7 +61,7 @@ final class ProviderLogIn {
 
   /// @param name the provider's display name
   /// @param roles maps its groups to roles
-  ProviderLogIn(String name, Provider provider, GroupRoles roles) {
+  ProviderLogIn(String name, OidcClient provider, GroupRoleMapping roles) {
     this.name = name;
     this.provider = provider;
     this.roles = roles;
@@ -77,10 +77,10 @@ final class ProviderLogIn {
   record Begun(URI address, String secret) {}
 
   Begun begin(RequestContext call) throws HttpProblemException, StorageException {
-    var attempt = Attempt.begin(RANDOM);
+    var attempt = OidcLoginAttempt.begin(RANDOM);
     try {
-      return new Begun(provider.begin(attempt, back(call)), attempt.secret());
-    } catch (ProviderException e) {
+      return new Begun(provider.loginUrl(attempt, back(call)), attempt.secret());
+    } catch (OidcException e) {
       throw problem(e);
     }
   }
@@ -88,7 +88,7 @@ final class ProviderLogIn {
   /// Completes a login after the callback.
   ///
   /// @param secret the secret from the browser's cookie, if any
-  LogIn logIn(Accounts accounts, ProviderReply reply, Optional<String> secret, RequestContext call)
+  LoginResult logIn(AccountService accounts, OidcCallback reply, Optional<String> secret, RequestContext call)
       throws IOException {
     var token = new AtomicReference<String>();
     var logIn =
@@ -99,35 +99,35 @@ final class ProviderLogIn {
               return vouched(person);
             },
             call.caller().from());
-    if (logIn instanceof LogIn.Done(_, var session)) {
+    if (logIn instanceof LoginResult.Success(_, var session)) {
       tokens.put(session, token.get());
     }
     return logIn;
   }
 
-  private Identity identify(ProviderReply reply, Optional<String> secret, RequestContext call)
+  private OidcIdentity identify(OidcCallback reply, Optional<String> secret, RequestContext call)
       throws HttpProblemException, StorageException {
     var attempt =
         secret
-            .flatMap(Attempt::of)
+            .flatMap(OidcLoginAttempt::of)
             .orElseThrow(() ->
                 new HttpProblemException(
                     ProblemCode.UNAUTHORIZED,
                     "no login is in progress in this browser; enable cookies and start again"));
     try {
-      return provider.identify(attempt, reply, back(call));
-    } catch (ProviderException e) {
+      return provider.completeLogin(attempt, reply, back(call));
+    } catch (OidcException e) {
       LOG.log(Level.WARNING, "OIDC login failed with provider " + name, e);
       throw problem(e);
     }
   }
 
-  private ExternalIdentity vouched(Identity person) {
+  private ExternalIdentity vouched(OidcIdentity person) {
     return new ExternalIdentity(
         provider.issuer().toString(),
         person.subject(),
         person.name(),
-        roles.of(person.groups()).orElse(null));
+        roles.highestRole(person.groups()).orElse(null));
   }
 
   /// The provider's logout URL, if it is available.
@@ -136,8 +136,8 @@ final class ProviderLogIn {
   Optional<URI> end(String session, RequestContext call) {
     var token = tokens.remove(session);
     try {
-      return provider.end(token, origin(call).resolve("/"));
-    } catch (ProviderException | StorageException e) {
+      return provider.logoutUrl(token, origin(call).resolve("/"));
+    } catch (OidcException | StorageException e) {
       LOG.log(Level.WARNING, "A user was logged out locally but not at provider " + name, e);
       return Optional.empty();
     }
@@ -158,11 +158,11 @@ final class ProviderLogIn {
     return URI.create(origin);
   }
 
-  private static HttpProblemException problem(ProviderException failure) {
+  private static HttpProblemException problem(OidcException failure) {
     var message = String.valueOf(failure.getMessage());
     return switch (failure) {
-      case ProviderException.Refused _ -> new HttpProblemException(ProblemCode.UNAUTHORIZED, message);
-      case ProviderException.Unavailable _ ->
+      case OidcException.LoginRejectedException _ -> new HttpProblemException(ProblemCode.UNAUTHORIZED, message);
+      case OidcException.ProviderUnavailableException _ ->
           new HttpProblemException(
               ProblemCode.PROVIDER_UNAVAILABLE,
               message + "; try again later, or log in with a password");

@@ -8,7 +8,7 @@ import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.service.audit.Difference;
+import io.lumeo.service.audit.FieldDiff;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -82,7 +82,7 @@ final class RequestAudit {
   void done(ApiResponse answer, @Nullable Object before, @Nullable Object after) throws IOException {
     var old = isCreation() ? null : before;
     var now = after == null && !route.method().equals("DELETE") ? answer.recordableTree() : after;
-    var difference = Difference.of(old, now);
+    var difference = FieldDiff.of(old, now);
     var name = isCreation() ? difference.after().getOrDefault("name", wantedName()) : "";
     record(
         new AuditEvent(

@@ -1,8 +1,8 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Accounts;
-import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.oidc.Provider;
+import io.lumeo.accounts.AccountService;
+import io.lumeo.accounts.GroupRoleMapping;
+import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.TlsCertificateFiles;
@@ -12,8 +12,8 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.service.client.Token;
-import io.lumeo.state.Database;
+import io.lumeo.service.client.OwnerToken;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -94,7 +94,7 @@ public final class RestServer implements AutoCloseable {
   /// @param token the owner's token
   /// @param instance identifies the server process
   public static Builder builder(
-      InetSocketAddress address, Token token, String instance, String version) {
+      InetSocketAddress address, OwnerToken token, String instance, String version) {
     return new Builder(address, token, instance, version);
   }
 
@@ -102,7 +102,7 @@ public final class RestServer implements AutoCloseable {
   public static final class Builder {
 
     private final InetSocketAddress address;
-    private final Token token;
+    private final OwnerToken token;
     private final String instance;
     private final String version;
     private final List<ResourceGroup> groups = new ArrayList<>();
@@ -112,7 +112,7 @@ public final class RestServer implements AutoCloseable {
     private Events events = new Events();
     private Auditor auditor = _ -> {};
     private final SlowRequestLog slow = new SlowRequestLog(Duration.ofMillis(250), 200);
-    private @Nullable Accounts accounts;
+    private @Nullable AccountService accounts;
     private @Nullable ProviderLogIn provider;
     private @Nullable Tasks tasks;
     private @Nullable IdempotencyCache replies;
@@ -120,7 +120,7 @@ public final class RestServer implements AutoCloseable {
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
 
-    private Builder(InetSocketAddress address, Token token, String instance, String version) {
+    private Builder(InetSocketAddress address, OwnerToken token, String instance, String version) {
       this.address = address;
       this.token = token;
       this.instance = instance;
@@ -154,7 +154,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// Enables users and API tokens besides the owner's token.
-    public Builder accounts(Accounts known) {
+    public Builder accounts(AccountService known) {
       accounts = known;
       return this;
     }
@@ -163,7 +163,7 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @param called its display name
     /// @param roles maps its groups to roles
-    public Builder provider(String called, Provider vouching, GroupRoles roles) {
+    public Builder provider(String called, OidcClient vouching, GroupRoleMapping roles) {
       provider = new ProviderLogIn(called, vouching, roles);
       return this;
     }
@@ -172,7 +172,7 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @param state open for writing, for as long as this serves
     /// @throws StateException if the table cannot be created
-    public Builder state(Database state, InstantSource clock) throws StateException {
+    public Builder state(StateDatabase state, InstantSource clock) throws StateException {
       replies = new IdempotencyCache(state, clock);
       return this;
     }

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -22,9 +22,9 @@ final class TaskStore {
             view TEXT NOT NULL);
           """);
 
-  private final Database database;
+  private final StateDatabase database;
 
-  TaskStore(Database database) throws StateException {
+  TaskStore(StateDatabase database) throws StateException {
     database.migrate("tasks", SCRIPTS);
     this.database = database;
   }

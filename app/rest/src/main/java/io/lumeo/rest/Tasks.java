@@ -6,7 +6,7 @@ import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Tasks implements AutoCloseable {
   ///
   /// @param events receives their progress
   /// @throws StateException if the table cannot be created
-  public static Tasks open(Database database, Events events, InstantSource clock)
+  public static Tasks open(StateDatabase database, Events events, InstantSource clock)
       throws StateException {
     var tasks = new Tasks(new TaskStore(database), events, clock);
     tasks.settle();

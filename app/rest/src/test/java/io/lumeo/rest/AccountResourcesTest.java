@@ -68,7 +68,7 @@ class AccountResourcesTest {
 
   @Test
   void theFirstOneComesByALinkThatHoldsOnce() throws Exception {
-    var link = "{\"link\":\"%s\"}".formatted(api.accounts.link());
+    var link = "{\"link\":\"%s\"}".formatted(api.accounts.createLoginCode());
 
     var response = api.send("POST", "/api/v1/session", link);
     var browser = browser(response);

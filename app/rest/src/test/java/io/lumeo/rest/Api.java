@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Accounts;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.accounts.AccountService;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.configuration.settings.HostSettings;
@@ -11,9 +11,9 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.rest.operations.Resources;
-import io.lumeo.service.client.Token;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.state.Database;
+import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -45,10 +45,10 @@ final class Api implements AutoCloseable {
   final HttpClient http = HttpClient.newHttpClient();
   final List<AuditEvent> deeds = new CopyOnWriteArrayList<>();
   final Events events = new Events();
-  final Database database;
-  final Accounts accounts;
+  final StateDatabase database;
+  final AccountService accounts;
   final Tasks tasks;
-  final Token token;
+  final OwnerToken token;
   final PoolHandle volumes;
   final RestServer server;
 
@@ -68,10 +68,10 @@ final class Api implements AutoCloseable {
                 ? ThinVolumeManager.open(files, null)
                 : ThinVolumeManager.create(files, format),
             () -> List.of(EXPORT));
-    database = Database.open(directory.resolve("state.db"));
-    accounts = Accounts.open(database, Clock.systemUTC());
+    database = StateDatabase.open(directory.resolve("state.db"));
+    accounts = AccountService.open(database, Clock.systemUTC());
     tasks = Tasks.open(database, events, Clock.systemUTC());
-    token = Token.in(directory);
+    token = OwnerToken.readOrCreate(directory);
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         more.apply(
@@ -105,11 +105,11 @@ final class Api implements AutoCloseable {
         };
     var state = directory.resolve("state");
     var host =
-        new HostSetup(
+        new ManagedHost(
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
             new PoolStorageSystem("local", access, state, Clock.systemUTC(), new Random()),
             LocalCommandRunner.direct());
-    var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
+    var systems = new SystemRegistry(Optional.empty(), Optional.of(host), state);
     return http.pool(pool).resources(Resources.ofStorage(systems, Optional.of(pool)));
   }
 

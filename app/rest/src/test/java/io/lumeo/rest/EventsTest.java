@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.http.HttpLimits;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.OwnerToken;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -26,7 +26,7 @@ class EventsTest {
   @TempDir Path directory;
 
   private Events events;
-  private Token token;
+  private OwnerToken token;
   private RestServer server;
 
   @BeforeEach
@@ -36,7 +36,7 @@ class EventsTest {
 
   private void serve(HttpLimits limits) throws IOException {
     events = new Events();
-    token = Token.in(directory);
+    token = OwnerToken.readOrCreate(directory);
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         RestServer.builder(address, token, "test", "0.0").events(events).limits(limits).start();

@@ -3,9 +3,9 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.oidc.Client;
-import io.lumeo.accounts.oidc.Provider;
+import io.lumeo.accounts.GroupRoleMapping;
+import io.lumeo.accounts.oidc.OidcClientConfig;
+import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.UserRole;
 import io.lumeo.testing.OpenIdProvider;
@@ -43,7 +43,7 @@ class ProviderLogInTest {
   void serve() throws Exception {
     other = OpenIdProvider.start();
     var client =
-        new Client(
+        new OidcClientConfig(
             other.issuer(),
             OpenIdProvider.CLIENT,
             () -> OpenIdProvider.SECRET,
@@ -51,12 +51,12 @@ class ProviderLogInTest {
             List.of("profile"),
             "groups");
     var roles =
-        new GroupRoles(Map.of(UserRole.OPERATOR, List.of("storage"), UserRole.VIEWER, List.of("staff")));
+        new GroupRoleMapping(Map.of(UserRole.OPERATOR, List.of("storage"), UserRole.VIEWER, List.of("staff")));
     api =
         new Api(
             directory,
             UnaryOperator.identity(),
-            http -> http.provider("Example", new Provider(client, time::get), roles));
+            http -> http.provider("Example", new OidcClient(client, time::get), roles));
   }
 
   @AfterEach

@@ -42,7 +42,7 @@ class ProxiesTest {
       var guess = "{\"user\": \"ada\", \"password\": \"a guess\"}";
       api.send("POST", "/api/v1/session", guess, TrustedProxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
 
-      var link = "{\"link\": \"%s\"}".formatted(api.accounts.link());
+      var link = "{\"link\": \"%s\"}".formatted(api.accounts.createLoginCode());
       var entered = api.send("POST", "/api/v1/session", link, "X-Forwarded-Proto", "https");
 
       assertThat(api.deeds)

@@ -8,7 +8,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.Clients;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.Watcher;
@@ -299,7 +299,7 @@ class RestServerTest extends RestServerTestBase {
   @Test
   void whatAServerWasToMakeIsNotMadeWithoutIt() throws Exception {
     var dir =
-        new DirectoryPool(
+        new DirectoryPoolSystem(
             "far", directory, directory.resolve("here"), InstantSource.system(), new Random(1));
     running("test").write(directory);
     var plan = dir.plan(volume("v"));
@@ -673,7 +673,7 @@ class RestServerTest extends RestServerTestBase {
   /// As one in a container that has the network of the host.
   @Test
   void aServerWhoseProcessIsNotSeenFromHereIsFound() throws Exception {
-    var hidden = hidden(String.valueOf(NetworkNamespace.OWN));
+    var hidden = hidden(String.valueOf(NetworkNamespace.CURRENT));
     hidden.write(directory);
 
     assertThat(RunningServer.find(directory)).hasValue(hidden);

@@ -5,11 +5,11 @@ import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.Clients;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.ServerClient;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.client.OwnerToken;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -35,7 +35,7 @@ abstract class RestServerTestBase {
 
   final HttpClient http = HttpClient.newHttpClient();
   PoolHandle local;
-  Token token;
+  OwnerToken token;
   RestServer server;
   StorageSystem remote;
 
@@ -53,7 +53,7 @@ abstract class RestServerTestBase {
             List.of("a", "b", "c"),
             new IoCountersView(4096, 512, 2, 1));
     local = new PoolHandle(ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
-    token = Token.in(directory);
+    token = OwnerToken.readOrCreate(directory);
     server = start(0);
     remote = remote();
   }
@@ -67,7 +67,7 @@ abstract class RestServerTestBase {
     return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
   }
 
-  ServerClient client() {
+  PoolServerClient client() {
     return Clients.of(running("test"), token);
   }
 
@@ -75,7 +75,7 @@ abstract class RestServerTestBase {
     var here =
         new PoolStorageSystem(
             "far",
-            DirectoryPool.files(directory),
+            DirectoryPoolSystem.files(directory),
             directory.resolve("here"),
             InstantSource.system(),
             new Random(1));
@@ -97,7 +97,7 @@ abstract class RestServerTestBase {
         null,
         "0.0",
         Instant.EPOCH,
-        NetworkNamespace.OWN);
+        NetworkNamespace.CURRENT);
   }
 
   @AfterEach

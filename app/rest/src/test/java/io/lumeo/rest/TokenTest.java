@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.OwnerToken;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -16,7 +16,7 @@ class TokenTest {
 
   @Test
   void onlyTheOwnerCanReadIt() throws Exception {
-    Token.in(directory);
+    OwnerToken.readOrCreate(directory);
 
     var permissions = Files.getPosixFilePermissions(directory.resolve("token"));
     assertThat(PosixFilePermissions.toString(permissions)).isEqualTo("rw-------");
@@ -24,33 +24,33 @@ class TokenTest {
 
   @Test
   void itStaysTheSameFromRunToRun() throws Exception {
-    var first = Token.in(directory);
+    var first = OwnerToken.readOrCreate(directory);
 
-    assertThat(Token.in(directory).isShownBy(first.authorization())).isTrue();
-    assertThat(Token.read(directory).isShownBy(first.authorization())).isTrue();
-    assertThat(first.isShownBy("Bearer x")).isFalse();
+    assertThat(OwnerToken.readOrCreate(directory).matches(first.authorization())).isTrue();
+    assertThat(OwnerToken.read(directory).matches(first.authorization())).isTrue();
+    assertThat(first.matches("Bearer x")).isFalse();
   }
 
   @Test
   void oneThatOthersCanReadIsRefused() throws Exception {
-    Token.in(directory);
+    OwnerToken.readOrCreate(directory);
     Files.setPosixFilePermissions(
         directory.resolve("token"), PosixFilePermissions.fromString("rw-r--r--"));
 
-    assertThatThrownBy(() -> Token.in(directory))
+    assertThatThrownBy(() -> OwnerToken.readOrCreate(directory))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("is readable by other users (rw-r--r--)");
   }
 
   @Test
   void itDoesNotPrintItself() throws Exception {
-    assertThat(Token.in(directory).toString()).isEqualTo("Token(…)");
+    assertThat(OwnerToken.readOrCreate(directory).toString()).isEqualTo("Token(…)");
   }
 
   @Test
   void anEmptyFileIsNotAToken() throws Exception {
     Files.writeString(directory.resolve("token"), "");
 
-    assertThatThrownBy(() -> Token.read(directory)).hasMessageContaining("does not contain a valid token");
+    assertThatThrownBy(() -> OwnerToken.read(directory)).hasMessageContaining("does not contain a valid token");
   }
 }

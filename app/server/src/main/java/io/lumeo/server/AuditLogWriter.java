@@ -90,7 +90,7 @@ final class AuditLogWriter implements Auditor {
     requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
         AuditEntry.of(CallRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
-            .about(bounded(targets), "");
+            .withTargets(bounded(targets), "");
     try {
       var pending = PendingChange.begin(audit, intent);
       return deeds -> {
@@ -145,9 +145,9 @@ final class AuditLogWriter implements Auditor {
             event.verb(),
             result(event.outcome()),
             cut(event.problem(), LONGEST_PROBLEM) + remark)
-        .about(bounded(List.of(event.object(), event.uuid())), "")
-        .ran(List.of(), event.took(), Optional.empty())
-        .changed(withoutText(event.before()), withoutText(event.after()));
+        .withTargets(bounded(List.of(event.object(), event.uuid())), "")
+        .withCommands(List.of(), event.took(), Optional.empty())
+        .withChanges(withoutText(event.before()), withoutText(event.after()));
   }
 
   private static List<String> bounded(List<String> targets) {

@@ -1,13 +1,13 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstrumentedCommands.Prefetch;
-import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.Watch;
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -21,7 +21,7 @@ import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.rest.operations.RecordResources.AuditView;
 import io.lumeo.rest.operations.SystemView;
 import io.lumeo.rest.operations.VolumeView;
-import io.lumeo.service.server.Member;
+import io.lumeo.service.server.RegisteredSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyTarget;
@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 /// Each poll of the agent publishes its system and the changed volumes; every change is followed by
 /// a poll. Once a second, a scan publishes new audit records, alerts and pool state, and completes
 /// the tasks that an earlier process started.
-final class EventPublisher implements Monitoring {
-  private final Watch watch;
+final class EventPublisher implements MonitoringListener {
+  private final AgentMonitoring watch;
   private final Events events;
   private final Scan scan;
   private final Predicate<HostSettings> isServed;
@@ -65,7 +65,7 @@ final class EventPublisher implements Monitoring {
   /// @param isServed whether a host is that pool
   /// @throws IOException if the pool's state cannot be read
   EventPublisher(
-      Watch watch,
+      AgentMonitoring watch,
       AgentState state,
       Events events,
       Tasks tasks,
@@ -79,20 +79,20 @@ final class EventPublisher implements Monitoring {
   }
 
   @Override
-  public void look(PollResult look) {
-    watch.look(look);
+  public void onPoll(PollResult look) {
+    watch.onPoll(look);
     var statuses = watch.statuses();
     var settings = look.host().settings();
     var member =
-        new Member(settings, Optional.of(look), look::host, true, () -> {}, watch.commandOptions());
-    if (look instanceof PollResult.Seen seen) {
+        new RegisteredSystem(settings, Optional.of(look), look::host, true, () -> {}, watch.commandOptions());
+    if (look instanceof PollResult.Success seen) {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
     events.publish(Events.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
   }
 
   /// The first poll is no news.
-  private void publishVolumes(Inventory seen, StatusBoard statuses, RemedyTarget commands) {
+  private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyTarget commands) {
     var live = seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, EventPublisher::version));
     var before = volumes.put(seen.system(), now);
@@ -119,13 +119,13 @@ final class EventPublisher implements Monitoring {
   }
 
   @Override
-  public Prefetch prefetch(HostSetup host, boolean anew) {
+  public Prefetch prefetch(ManagedHost host, boolean anew) {
     return watch.prefetch(host, anew);
   }
 
   @Override
-  public List<PeriodicJob> duties() {
-    var all = new ArrayList<>(watch.duties());
+  public List<PeriodicJob> jobs() {
+    var all = new ArrayList<>(watch.jobs());
     all.add(scan);
     return all;
   }

@@ -5,7 +5,7 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
-import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -47,7 +47,7 @@ final class LoginCommand implements Callable<Integer> {
   public Integer call() throws StorageSystemException, IOException {
     var dir = directory == null ? usualDirectory() : directory;
     var server =
-        ServerClient.find(dir)
+        PoolServerClient.find(dir)
             .orElseThrow(() ->
                 new StorageException.NotFound(
                     "no server is running in %s; specify its directory, or %s"
@@ -58,7 +58,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo up` makes a pool where it finds none.
   private static String howToStart(Path dir) {
-    if (PoolDirectories.holdsPool(dir)) {
+    if (PoolDirectories.containsPool(dir)) {
       return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));
     }
     return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";

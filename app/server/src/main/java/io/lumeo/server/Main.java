@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -66,7 +66,7 @@ public final class Main {
             () -> new LoginCommand(environment, console));
     return Stream.of(
             List.of(up, serve, login),
-            AllCommands.entries(environment, console, stop, Watch.factory(Version.current())),
+            AllCommands.entries(environment, console, stop, AgentMonitoring.factory(Version.current())),
             clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();

@@ -1,21 +1,21 @@
 package io.lumeo.server;
 
-import io.lumeo.accounts.Accounts;
-import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.oidc.Client;
-import io.lumeo.accounts.oidc.Provider;
+import io.lumeo.accounts.AccountService;
+import io.lumeo.accounts.GroupRoleMapping;
+import io.lumeo.accounts.oidc.OidcClientConfig;
+import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Monitoring;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.MonitoringListener;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.configuration.settings.ProviderSettings;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.OidcSettings;
 import io.lumeo.http.UserRole;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
@@ -24,11 +24,11 @@ import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.Resources;
 import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.server.ManagedSystems;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.state.Database;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.state.StateDatabase;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -47,15 +47,15 @@ public final class Operations implements Closeable {
 
   private final Path file;
   private final EmbeddedAgent agent;
-  private final Watch watch;
+  private final AgentMonitoring watch;
   private final Tasks tasks;
   private final Events events;
-  private final Secrets secrets;
-  private final Accounts accounts;
+  private final SecretReader secrets;
+  private final AccountService accounts;
   private boolean isOpen;
 
   private Operations(
-      Path file, EmbeddedAgent agent, Watching watching, Events events, Secrets secrets)
+      Path file, EmbeddedAgent agent, Watching watching, Events events, SecretReader secrets)
       throws IOException {
     this.file = file;
     this.agent = agent;
@@ -63,7 +63,7 @@ public final class Operations implements Closeable {
     this.tasks = watching.tasks();
     this.events = events;
     this.secrets = secrets;
-    this.accounts = Accounts.open(agent.state().database(), agent.state().time());
+    this.accounts = AccountService.open(agent.state().database(), agent.state().time());
   }
 
   /// Opens the components once the server has its pool.
@@ -97,7 +97,7 @@ public final class Operations implements Closeable {
       if (shortage.isEmpty() && !FullDisk.isCauseOf(e)) {
         throw e;
       }
-      var place = configuration.statePlace(new Secrets(around.environment()));
+      var place = configuration.stateLocation(new SecretReader(around.environment()));
       var full =
           new StorageException.OutOfSpace(
               "cannot open the state %s: %s".formatted(place, shortage.orElse("its disk is full")));
@@ -109,8 +109,8 @@ public final class Operations implements Closeable {
   private static Operations assemble(
       Path file, Configuration configuration, ProcessEnvironment around, Optional<ServedPool> pool)
       throws IOException {
-    var secrets = new Secrets(around.environment());
-    var other = Database.writerOf(configuration.statePlace(secrets));
+    var secrets = new SecretReader(around.environment());
+    var other = StateDatabase.ownerPid(configuration.stateLocation(secrets));
     if (other.isPresent()) {
       throw new StorageException.Busy(
           "the hosts of %s are already managed by process %d; stop it first"
@@ -121,10 +121,10 @@ public final class Operations implements Closeable {
     var agent =
         EmbeddedAgent.open(
             file,
-            new Agent.Parts(
+            new Agent.Dependencies(
                 around.time(),
                 around.random(),
-                new ConfiguredHosts(around, dir -> access(dir, pool)).ofAgent(),
+                new HostResolver(around, dir -> access(dir, pool)).hostFactory(),
                 state -> watching(state, watching, events, pool),
                 secrets),
             new Hangup());
@@ -137,12 +137,12 @@ public final class Operations implements Closeable {
   }
 
   /// Monitors the agent's polls, and serves REST too.
-  private record Watching(Watch watch, Tasks tasks) {}
+  private record Watching(AgentMonitoring watch, Tasks tasks) {}
 
-  private static Monitoring watching(
+  private static MonitoringListener watching(
       AgentState state, AtomicReference<Watching> known, Events events, Optional<ServedPool> pool)
       throws IOException {
-    var watch = Watch.open(state, Version.current());
+    var watch = AgentMonitoring.open(state, Version.current());
     var tasks = Tasks.open(state.database(), events, state.time());
     known.set(new Watching(watch, tasks));
     return new EventPublisher(
@@ -164,11 +164,11 @@ public final class Operations implements Closeable {
   }
 
   /// The served pool as a system that no configuration names. Its plans are kept in its directory.
-  static HostSetup unconfigured(String name, Path directory, ServedPool pool) {
+  static ManagedHost unconfigured(String name, Path directory, ServedPool pool) {
     var dir = directory.toAbsolutePath().normalize();
-    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> Optional.of(new Lent(pool, dir)))
-        .ofAgent()
-        .open(ConfiguredHosts.inDirectory(name, dir), dir.resolve(PoolConfiguration.STATE));
+    return new HostResolver(ProcessEnvironment.real(), _ -> Optional.of(new Lent(pool, dir)))
+        .hostFactory()
+        .open(HostResolver.inDirectory(name, dir), dir.resolve(PoolConfiguration.STATE));
   }
 
   /// Accesses this process's pool directly, because the listeners start later and stop earlier than
@@ -200,12 +200,12 @@ public final class Operations implements Closeable {
   ///
   /// @param pool that the server serves
   /// @return the systems of the server
-  ServedSystems attach(RestServer.Builder http, Optional<HostSetup> pool, Path poolState)
+  SystemRegistry attach(RestServer.Builder http, Optional<ManagedHost> pool, Path poolState)
       throws IOException {
     var state = agent.state();
     var clock = state.time();
     var managed = new ManagedSystems(agent, watch, new ConfigurationDirectory(file));
-    var systems = new ServedSystems(Optional.of(managed), pool, poolState);
+    var systems = new SystemRegistry(Optional.of(managed), pool, poolState);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())
@@ -225,18 +225,18 @@ public final class Operations implements Closeable {
     return systems;
   }
 
-  private void vouchedBy(ProviderSettings told, RestServer.Builder http) {
+  private void vouchedBy(OidcSettings told, RestServer.Builder http) {
     var secret = told.secret();
     var client =
-        new Client(
+        new OidcClientConfig(
             told.issuer(),
             told.client(),
             secret.isPresent() ? () -> secrets.read(secret.get()).reveal() : null,
-            told.authority().orElse(null),
+            told.caCertificate().orElse(null),
             told.scopes(),
             told.roles().claim());
     var roles =
-        new GroupRoles(
+        new GroupRoleMapping(
             Map.of(
                 UserRole.ADMINISTRATOR,
                 told.roles().administrator(),
@@ -244,14 +244,14 @@ public final class Operations implements Closeable {
                 told.roles().operator(),
                 UserRole.VIEWER,
                 told.roles().viewer()));
-    http.provider(told.name(), new Provider(client, agent.state().time()), roles);
+    http.provider(told.name(), new OidcClient(client, agent.state().time()), roles);
   }
 
   /// A one-time login link for the owner, valid for ten minutes; empty if an enabled user has a
   /// password.
   Optional<String> firstLink() {
     return accounts.users().stream().allMatch(user -> user.disabled() || user.provider() != null)
-        ? Optional.of("/?link=" + accounts.link())
+        ? Optional.of("/?link=" + accounts.createLoginCode())
         : Optional.empty();
   }
 
@@ -267,12 +267,12 @@ public final class Operations implements Closeable {
 
   /// Starts managing the hosts.
   void begin() {
-    agent.begin();
+    agent.start();
   }
 
   /// Waits for running operations to finish.
   void end() {
-    agent.end();
+    agent.stop();
   }
 
   /// Flushes the last minute of samples. A full disk does not fail the shutdown.

@@ -37,7 +37,7 @@ final class OwnConfiguration {
 
   private Configuration read(TrustedDirectory trusted) throws IOException {
     var configuration = new ConfigurationFile(file()).read();
-    if (PoolConfiguration.follow(trusted, directory, configuration)) {
+    if (PoolConfiguration.relocate(trusted, directory, configuration)) {
       configuration = new ConfigurationFile(file()).read();
     }
     if (!PoolConfiguration.pools(configuration).contains(directory)) {

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.process.HeapWatch;
+import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.pools.PoolFormat;
@@ -55,7 +55,7 @@ final class ServeCommand implements Callable<Integer> {
     Operations.Opening operations =
         pool -> Optional.of(Operations.open(file.path(), read, environment, pool).openToOthers());
     try (var server = start(read.server(), read.state(), operations);
-        var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
+        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // a signal may follow the first output immediately
       server.warnings().forEach(console::warn);
       say("the console and the API: " + address(server, read.server()));
@@ -97,8 +97,8 @@ final class ServeCommand implements Callable<Integer> {
         ServerOptions.FIRST_VOLUME_BYTES,
         switch (pool.nbd()) {
           case ServerSettings.NoNbd() -> new NbdListeners(null, null);
-          case ServerSettings.LocalNbd() -> new NbdListeners(socket, null);
-          case ServerSettings.OpenNbd(var address) -> new NbdListeners(socket, address(address));
+          case ServerSettings.UnixNbd() -> new NbdListeners(socket, null);
+          case ServerSettings.TcpNbd(var address) -> new NbdListeners(socket, address(address));
         },
         rest,
         true);

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.process.Standby;
+import io.lumeo.agent.process.WatchdogKeepalive;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.http.ApiRoute;
@@ -9,10 +9,10 @@ import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.Resources;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.ServedFrom;
-import io.lumeo.service.client.Token;
+import io.lumeo.service.client.ServedPoolMarker;
+import io.lumeo.service.client.OwnerToken;
 import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class Server implements AutoCloseable {
   private final Optional<FullDisk> full;
 
   private final List<String> warnings = new ArrayList<>();
-  private volatile Optional<Standby> standby = Optional.empty();
+  private volatile Optional<WatchdogKeepalive> standby = Optional.empty();
 
   /// Takes over what is open; the caller closes it if this fails.
   private Server(
@@ -152,21 +152,21 @@ public final class Server implements AutoCloseable {
     var systems =
         operations.isPresent()
             ? operations.get().attach(http, own, state)
-            : new ServedSystems(Optional.empty(), own, state);
+            : new SystemRegistry(Optional.empty(), own, state);
     http.resources(Resources.ofStorage(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::auditor);
     return http.start();
   }
 
-  private Token token() throws IOException {
+  private OwnerToken token() throws IOException {
     try {
-      return Token.in(directory);
+      return OwnerToken.readOrCreate(directory);
     } catch (IOException e) {
       if (!FullDisk.isCauseOf(e)) {
         throw e;
       }
       warnings.add("the owner cannot use the API: no space for a token in " + directory);
-      return Token.unwritten(directory);
+      return OwnerToken.ephemeral(directory);
     }
   }
 
@@ -196,7 +196,7 @@ public final class Server implements AutoCloseable {
         tcp.map(InetSocketAddress::getPort).orElse(null),
         Version.current(),
         Instant.now(),
-        NetworkNamespace.OWN);
+        NetworkNamespace.CURRENT);
   }
 
   private Optional<PoolFiles> filesElsewhere() {
@@ -211,7 +211,7 @@ public final class Server implements AutoCloseable {
       return;
     }
     try {
-      ServedFrom.write(files.get(), directory, self);
+      ServedPoolMarker.write(files.get(), directory, self);
     } catch (IOException e) {
       LOG.log(Level.WARNING, "cannot write the server marker next to the pool files: {0}", e.toString());
     }
@@ -220,14 +220,14 @@ public final class Server implements AutoCloseable {
   private void removeNote() throws IOException {
     var files = filesElsewhere();
     if (files.isPresent()) {
-      ServedFrom.remove(files.get());
+      ServedPoolMarker.remove(files.get());
     }
   }
 
   /// Starts operations, if configured. Waiting for the listeners does not include this.
   public void begin() {
     operations.ifPresent(Operations::begin);
-    standby = full.map(disk -> Standby.begin(disk.warning()));
+    standby = full.map(disk -> WatchdogKeepalive.start(disk.warning()));
   }
 
   /// Start-up warnings, one line each.
@@ -301,7 +301,7 @@ public final class Server implements AutoCloseable {
         var _ = pool.orElse(null);
         var _ = (Closeable) this::removeNote;
         var _ = (Closeable) () -> self.remove(directory)) {
-      standby.ifPresent(Standby::close);
+      standby.ifPresent(WatchdogKeepalive::close);
       pool.ifPresent(ServedPool::refuseWaiting);
       rest.close();
       operations.ifPresent(Operations::end);

@@ -25,7 +25,7 @@ final class Shutdown implements StopSignal {
   }
 
   @Override
-  public boolean isAsked() {
+  public boolean isRequested() {
     return asked.getCount() == 0;
   }
 

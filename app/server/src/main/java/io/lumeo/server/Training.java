@@ -57,7 +57,7 @@ final class Training {
     public void arm() {}
 
     @Override
-    public boolean isAsked() {
+    public boolean isRequested() {
       return false;
     }
 

@@ -1,10 +1,10 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.process.HeapWatch;
+import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.TwoFiles;
 import io.lumeo.cli.pools.PoolFormat;
@@ -32,7 +32,7 @@ final class UpCommand implements Callable<Integer> {
   private final Console console;
   private final StopSignal stop;
 
-  @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocation.DIRECTORY)
+  @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
   private Path directory = UNNAMED;
 
   @Mixin private TwoFiles twoFiles = new TwoFiles();
@@ -98,10 +98,10 @@ final class UpCommand implements Callable<Integer> {
     if (directory.equals(UNNAMED)) {
       directory = PoolDirectories.defaultDirectory(environment.variables());
     }
-    PoolDirectories.refuseCluster(directory);
+    PoolDirectories.rejectCluster(directory);
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);
-        var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
+        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // a signal may follow the first output immediately
       if (log != null) {
         open(log);
@@ -131,7 +131,7 @@ final class UpCommand implements Callable<Integer> {
   private ServerOptions options() throws IOException {
     return new ServerOptions(
         directory,
-        twoFiles.paths().areGiven() ? twoFiles.paths().files() : PoolFiles.in(directory),
+        twoFiles.paths().isSpecified() ? twoFiles.paths().files() : PoolFiles.in(directory),
         format,
         firstVolume,
         firstVolumeSize.bytes(),

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.Redaction;
+import io.lumeo.audit.SecretRedactor;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.UserRole;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.rig.SmallDisk;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -250,8 +250,8 @@ class FullStateDiskIT {
   void refusalsBeyondARateAreOnlyCounted() throws IOException {
     var now = new AtomicReference<>(Instant.EPOCH);
     var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
-    try (var state = Database.open(directory.resolve("state.db"));
-        var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
+    try (var state = StateDatabase.open(directory.resolve("state.db"));
+        var audit = AuditLog.open(place, state, now::get, new Random(1), SecretRedactor.none())) {
       var witness = new AuditLogWriter(audit, now::get);
       var viewer = new CallerIdentity("eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");
       var refusal =

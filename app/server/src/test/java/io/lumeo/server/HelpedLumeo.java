@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.helper.RootHelperClient;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.nio.file.Path;
 
@@ -21,9 +21,9 @@ final class HelpedLumeo {
     Main.run(
         new ProcessEnvironment(
             real.environment(),
-            real.usualConfiguration(),
-            real.usualState(),
-            new Connections() {
+            real.defaultConfiguration(),
+            real.defaultState(),
+            new HostConnector() {
               @Override
               public CommandRunner local(boolean sudo) {
                 return new RootHelperClient(helper, LocalCommandRunner.direct());

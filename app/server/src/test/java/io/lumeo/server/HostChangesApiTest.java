@@ -9,7 +9,7 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -78,7 +78,7 @@ class HostChangesApiTest {
         _ -> Optional.empty(),
         directory.resolve("lumeo.yaml"),
         directory.resolve("state"),
-        new Connections() {
+        new HostConnector() {
           @Override
           public CommandRunner local(boolean sudo) {
             return host;

@@ -10,10 +10,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemLocator;
-import io.lumeo.service.pool.PoolAudit;
+import io.lumeo.service.pool.OfflinePoolAuditor;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import java.io.BufferedReader;
@@ -147,7 +147,7 @@ class HostileDirectoryIT {
     var up = run(UP);
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     assertThat(up.exitCode()).isEqualTo(8);
-    try (var volumes = DirectoryPool.files(pool).connect()) {
+    try (var volumes = DirectoryPoolSystem.files(pool).connect()) {
       assertThatThrownBy(() -> volumes.volumes().open("window"))
           .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("cannot open external origin %s", secret);
@@ -221,7 +221,7 @@ class HostileDirectoryIT {
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
 
-    new PoolAudit(racing, console::warn).begin(pool, "pool.repair").end(null, null);
+    new OfflinePoolAuditor(racing, console::warn).begin(pool, "pool.repair").end(null, null);
 
     assertThat(file).exists();
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);

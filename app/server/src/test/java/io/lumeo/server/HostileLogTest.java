@@ -7,11 +7,11 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
-import io.lumeo.accounts.Accounts;
+import io.lumeo.accounts.AccountService;
 import io.lumeo.common.json.Json;
 import io.lumeo.rest.RestServer;
-import io.lumeo.service.client.Token;
-import io.lumeo.state.Database;
+import io.lumeo.service.client.OwnerToken;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,10 +73,10 @@ class HostileLogTest {
   @Test
   void whateverIsSentEachLineIsOneObject() throws Exception {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (var database = Database.open(directory.resolve("state.db"));
+    try (var database = StateDatabase.open(directory.resolve("state.db"));
         var server =
-            RestServer.builder(address, Token.in(directory), "test", "0.0")
-                .accounts(Accounts.open(database, Clock.systemUTC()))
+            RestServer.builder(address, OwnerToken.readOrCreate(directory), "test", "0.0")
+                .accounts(AccountService.open(database, Clock.systemUTC()))
                 .auditor(_ -> {
                   throw new IOException("the disk is full");
                 })

@@ -3,8 +3,8 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Task;
-import io.lumeo.state.Database;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.state.StateDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -69,9 +69,9 @@ class KilledRunIT {
   /// As if the server had been down when it was due: it is made up for at once.
   private static void missARun(Path state) throws Exception {
     Files.createDirectories(state);
-    try (var database = Database.open(state.resolve("state.db"))) {
+    try (var database = StateDatabase.open(state.resolve("state.db"))) {
       RunHistory.open(database)
-          .handledUpTo(Task.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
+          .handledUpTo(RecurringTask.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
     }
   }
 

@@ -38,7 +38,7 @@ final class LumeoInProcess {
     public void arm() {}
 
     @Override
-    public boolean isAsked() {
+    public boolean isRequested() {
       return false;
     }
 

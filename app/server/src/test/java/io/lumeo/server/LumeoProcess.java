@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
@@ -197,7 +197,7 @@ final class LumeoProcess implements AutoCloseable {
 
   /// Waits until it has noticed that its NBD clients have hung up.
   void awaitNoClients() throws Exception {
-    var server = ServerClient.find(directory).orElseThrow();
+    var server = PoolServerClient.find(directory).orElseThrow();
     awaitTrue(() -> server.exports().stream().allMatch(export -> export.clients().isEmpty()));
   }
 

@@ -18,9 +18,9 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ExportController;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.ServedFrom;
+import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -92,7 +92,7 @@ class ServerTest extends ServerTestBase {
   }
 
   private static StorageSystem system(String name, Path dir) {
-    return new DirectoryPool(name, dir, dir.resolve("state"), InstantSource.system(), new Random());
+    return new DirectoryPoolSystem(name, dir, dir.resolve("state"), InstantSource.system(), new Random());
   }
 
   private static byte[] content(Server server, String volume) throws IOException {
@@ -480,7 +480,7 @@ class ServerTest extends ServerTestBase {
     try (var _ = start()) {
       for (var content : List.of(left, new byte[0], new byte[left.length])) {
         Files.write(note, content);
-        assertThat(ServedFrom.find(files)).isEmpty();
+        assertThat(ServedPoolMarker.find(files)).isEmpty();
       }
     }
   }

@@ -11,7 +11,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
@@ -572,7 +572,7 @@ class ThirdSystemTest {
         _ -> Optional.empty(),
         directory.resolve("lumeo.yaml"),
         directory.resolve("state"),
-        new Connections() {
+        new HostConnector() {
           @Override
           public boolean hasLocalLvm() {
             return false;

@@ -2,7 +2,7 @@ package io.lumeo.accounts;
 
 import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -61,9 +61,9 @@ final class AccountStore {
   /// Last use is recorded at most this often, as each write flushes the disk.
   private static final Duration LAST_USE_INTERVAL = Duration.ofMinutes(1);
 
-  private final Database database;
+  private final StateDatabase database;
 
-  AccountStore(Database database) throws StateException {
+  AccountStore(StateDatabase database) throws StateException {
     database.migrate("accounts", SCRIPTS);
     this.database = database;
   }
@@ -184,10 +184,10 @@ final class AccountStore {
   // Sessions
 
   /// Adds a session and deletes expired ones.
-  void addSession(String hash, Session session, Instant now) {
+  void addSession(String hash, UserSession session, Instant now) {
     database.write(handle -> {
       handle.execute("DELETE FROM account_session WHERE ends <= ?", now.toEpochMilli());
-      noteUser(handle, session.user(), now);
+      updateLastSeen(handle, session.user(), now);
       return handle.execute(
           "INSERT INTO account_session VALUES (?, ?, ?, ?, ?)",
           hash,
@@ -199,10 +199,10 @@ final class AccountStore {
   }
 
   /// A stored session, with its user's current role.
-  private record StoredSession(Session session, Instant seen) {}
+  private record StoredSession(UserSession session, Instant seen) {}
 
   /// Finds an unexpired session used since `idleSince`, and records this use.
-  Optional<Session> session(String hash, Instant now, Instant idleSince) {
+  Optional<UserSession> session(String hash, Instant now, Instant idleSince) {
     var found =
         find(
             AccountStore::toSession,
@@ -211,12 +211,12 @@ final class AccountStore {
                 + " WHERE s.hash = ? AND (u.disabled = 0 OR s.user = ?)"
                 + " AND s.ends > ? AND s.seen > ?",
             hash,
-            Accounts.OWNER,
+            AccountService.OWNER,
             now.toEpochMilli(),
             idleSince.toEpochMilli());
     if (found.isPresent() && isDue(found.get().seen(), now)) {
-      noteUse(handle -> {
-        noteUser(handle, found.get().session().user(), now);
+      recordUse(handle -> {
+        updateLastSeen(handle, found.get().session().user(), now);
         return handle.execute(
             "UPDATE account_session SET seen = ? WHERE hash = ?", now.toEpochMilli(), hash);
       });
@@ -229,7 +229,7 @@ final class AccountStore {
       throws SQLException {
     var role = row.getString("role");
     return new StoredSession(
-        new Session(
+        new UserSession(
             row.getString("user"),
             role == null ? UserRole.ADMINISTRATOR : UserRole.valueOf(role),
             row.getString("csrf"),
@@ -238,7 +238,7 @@ final class AccountStore {
   }
 
   /// A full disk must not lock out users who need to free space.
-  private void noteUse(Function<Handle, Integer> update) {
+  private void recordUse(Function<Handle, Integer> update) {
     try {
       database.write(update);
     } catch (JdbiException full) {
@@ -246,7 +246,7 @@ final class AccountStore {
     }
   }
 
-  private static void noteUser(Handle handle, String user, Instant now) {
+  private static void updateLastSeen(Handle handle, String user, Instant now) {
     handle.execute("UPDATE account_user SET seen = ? WHERE name = ?", now.toEpochMilli(), user);
   }
 
@@ -261,7 +261,7 @@ final class AccountStore {
   }
 
   /// Consumes a link, and says whether it was valid. A wrong guess causes no write.
-  boolean takeLink(String hash, Instant now) {
+  boolean consumeLink(String hash, Instant now) {
     if (find((_, _) -> true, "SELECT 1 FROM account_link WHERE hash = ?", hash).isEmpty()) {
       return false;
     }
@@ -314,15 +314,15 @@ final class AccountStore {
             hash,
             now.toEpochMilli());
     if (found.isPresent() && isDue(found.get().lastUsedAt(), now)) {
-      noteUse(handle ->
+      recordUse(handle ->
           handle.execute(
               "UPDATE account_token SET used = ? WHERE hash = ?", now.toEpochMilli(), hash));
     }
     return found;
   }
 
-  private static boolean isDue(@Nullable Instant noted, Instant now) {
-    return noted == null || noted.plus(LAST_USE_INTERVAL).isBefore(now);
+  private static boolean isDue(@Nullable Instant recordedAt, Instant now) {
+    return recordedAt == null || recordedAt.plus(LAST_USE_INTERVAL).isBefore(now);
   }
 
   boolean removeToken(String id) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// Runs the inherited tests against PostgreSQL.
-class AccountsInPostgresIT extends AccountsTest {
+class AccountsInPostgresIT extends AccountServiceTest {
   private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),

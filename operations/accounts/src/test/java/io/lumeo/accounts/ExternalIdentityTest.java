@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.UserRole;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,13 +28,13 @@ class ExternalIdentityTest {
   @TempDir Path directory;
 
   private Instant now = Instant.parse("2026-12-19T12:00:00Z");
-  private Database database;
-  private Accounts accounts;
+  private StateDatabase database;
+  private AccountService accounts;
 
   @BeforeEach
   void open() throws StateException {
-    database = Database.open(directory.resolve("state.db"));
-    accounts = Accounts.open(database, () -> now, CHEAP);
+    database = StateDatabase.open(directory.resolve("state.db"));
+    accounts = AccountService.open(database, () -> now, CHEAP);
   }
 
   @AfterEach
@@ -42,20 +42,20 @@ class ExternalIdentityTest {
     database.close();
   }
 
-  private LogIn logIn(String subject, String name, @Nullable UserRole role) throws IOException {
+  private LoginResult logIn(String subject, String name, @Nullable UserRole role) throws IOException {
     return accounts.logIn(() -> new ExternalIdentity(PROVIDER, subject, name, role), "10.0.0.1");
   }
 
-  private LogIn.Done enter(String subject, String name, UserRole role) throws IOException {
-    return (LogIn.Done) logIn(subject, name, role);
+  private LoginResult.Success enter(String subject, String name, UserRole role) throws IOException {
+    return (LoginResult.Success) logIn(subject, name, role);
   }
 
-  private static String why(LogIn barred) {
-    return ((LogIn.Barred) barred).why();
+  private static String why(LoginResult barred) {
+    return ((LoginResult.AccessDenied) barred).reason();
   }
 
   @Test
-  void whoComesForTheFirstTimeBecomesAUserWithTheRoleOfTheDay() throws Exception {
+  void firstLoginCreatesUserWithCurrentRole() throws Exception {
     assertThat(enter("7", "ada", UserRole.VIEWER).session().role()).isEqualTo(UserRole.VIEWER);
     assertThat(accounts.users())
         .containsExactly(new User("ada", UserRole.VIEWER, false, PROVIDER, now, now));
@@ -80,7 +80,7 @@ class ExternalIdentityTest {
   }
 
   @Test
-  void whoLostItsGroupsIsOutAtTheNextLogIn() throws Exception {
+  void losingGroupsRevokesAccessAtNextLogin() throws Exception {
     var secret = enter("7", "ada", UserRole.ADMINISTRATOR).secret();
 
     assertThat(why(logIn("7", "ada", null))).contains("none of the groups of 'ada' has a role");
@@ -90,7 +90,7 @@ class ExternalIdentityTest {
   }
 
   @Test
-  void nobodyTakesTheNameOfAnother() throws Exception {
+  void existingNameCannotBeTaken() throws Exception {
     accounts.addUser("ada", UserRole.ADMINISTRATOR, PASSWORD);
     enter("8", "bob", UserRole.VIEWER);
 
@@ -109,7 +109,7 @@ class ExternalIdentityTest {
   }
 
   @Test
-  void whatTheProviderGivesIsNotGivenHere() throws Exception {
+  void passwordAndRoleCannotBeSetLocally() throws Exception {
     enter("7", "ada", UserRole.VIEWER);
 
     assertThatThrownBy(() -> accounts.changeUser("ada", null, PASSWORD))
@@ -119,14 +119,14 @@ class ExternalIdentityTest {
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("its groups at " + PROVIDER);
     assertThat(accounts.changeUser("ada", UserRole.VIEWER, null).role()).isEqualTo(UserRole.VIEWER);
-    assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LogIn.Refused());
-    assertThat(accounts.logIn("ada", PASSWORD, "a")).isEqualTo(new LogIn.Refused());
+    assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("ada", PASSWORD, "a")).isEqualTo(new LoginResult.InvalidCredentials());
   }
 
   @Test
-  void whoIsShutOutIsLoggedOutAndStaysOut() throws Exception {
+  void disabledUserIsLoggedOutAndRejected() throws Exception {
     accounts.addUser("bob", UserRole.ADMINISTRATOR, PASSWORD);
-    var bob = ((LogIn.Done) accounts.logIn("bob", PASSWORD, "a")).secret();
+    var bob = ((LoginResult.Success) accounts.logIn("bob", PASSWORD, "a")).secret();
     var ada = enter("7", "ada", UserRole.VIEWER).secret();
 
     accounts.disableUser("ada", true);
@@ -136,23 +136,23 @@ class ExternalIdentityTest {
     assertThat(accounts.session(bob)).isEmpty();
     assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("ada is disabled");
     assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is disabled");
-    assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LogIn.Refused());
+    assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LoginResult.InvalidCredentials());
     accounts.disableUser("ada", false);
-    assertThat(logIn("7", "ada", UserRole.VIEWER)).isInstanceOf(LogIn.Done.class);
+    assertThat(logIn("7", "ada", UserRole.VIEWER)).isInstanceOf(LoginResult.Success.class);
   }
 
   @Test
-  void theProviderIsNotAskedForThoseWhoTryTooOften() throws Exception {
-    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
+  void rateLimitedLoginsSkipProvider() throws Exception {
+    for (int i = 0; i < LoginRateLimiter.MAX_FAILURES_PER_ADDRESS; i++) {
       enter("7", "ada", UserRole.VIEWER); // costs nothing
     }
-    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
+    for (int i = 0; i < LoginRateLimiter.MAX_FAILURES_PER_ADDRESS; i++) {
       assertThatThrownBy(() -> accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.1"))
           .hasMessage("no such code");
     }
 
     assertThat(accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.1"))
-        .isEqualTo(new LogIn.TooMany(LogInRateLimit.WINDOW));
+        .isEqualTo(new LoginResult.RateLimited(LoginRateLimiter.WINDOW));
     assertThatThrownBy(() -> accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.2"))
         .hasMessage("no such code");
   }
@@ -164,12 +164,12 @@ class ExternalIdentityTest {
   @Test
   void theHighestRoleOfAllGroupsHolds() {
     var roles =
-        new GroupRoles(
+        new GroupRoleMapping(
             Map.of(UserRole.ADMINISTRATOR, List.of("heads"), UserRole.VIEWER, List.of("staff", "guests")));
 
-    assertThat(roles.of(List.of("staff", "heads"))).contains(UserRole.ADMINISTRATOR);
-    assertThat(roles.of(List.of("cooks", "guests"))).contains(UserRole.VIEWER);
-    assertThat(roles.of(List.of("cooks"))).isEmpty();
-    assertThat(roles.of(List.of())).isEmpty();
+    assertThat(roles.highestRole(List.of("staff", "heads"))).contains(UserRole.ADMINISTRATOR);
+    assertThat(roles.highestRole(List.of("cooks", "guests"))).contains(UserRole.VIEWER);
+    assertThat(roles.highestRole(List.of("cooks"))).isEmpty();
+    assertThat(roles.highestRole(List.of())).isEmpty();
   }
 }

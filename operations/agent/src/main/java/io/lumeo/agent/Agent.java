@@ -2,27 +2,27 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.migration.Migration;
-import io.lumeo.agent.process.ClockWatch;
-import io.lumeo.agent.process.Supervisor;
+import io.lumeo.agent.migration.VolumeMigration;
+import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Redaction;
-import io.lumeo.audit.Reserve;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigurationSource;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.ConfigurationLoader;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ public final class Agent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Agent.class.getName());
 
   /// The object name of audit log problems.
-  private static final String RECORD = "record";
+  private static final String AUDIT_LOG = "record";
 
   /// How long running rounds get to finish when the agent stops.
   private static final Duration GRACE = Duration.ofSeconds(60);
@@ -70,18 +70,18 @@ public final class Agent implements AutoCloseable {
   /// The heartbeat timeout where this process may read a whole volume itself.
   private static final Duration LONG_HEARTBEAT_TIMEOUT = Duration.ofDays(1);
 
-  private static final Duration HOUSEKEEPING_EVERY = Duration.ofHours(6);
+  private static final Duration HOUSEKEEPING_INTERVAL = Duration.ofHours(6);
 
-  private final Parts parts;
-  private final ConfigurationSource source;
+  private final Dependencies dependencies;
+  private final ConfigurationLoader source;
   private final Configuration first;
-  private final Database database;
+  private final StateDatabase database;
   private final AuditLog audit;
-  private final KnownSecrets known;
+  private final SecretRegistry known;
   private final AgentState state;
-  private final Monitoring monitoring;
-  private final ClockWatch clock;
-  private final Installation installation;
+  private final MonitoringListener monitoring;
+  private final ClockJumpDetector clock;
+  private final InstallationId installation;
   private final TimeSource.Wakeup wakeup;
   private final AtomicBoolean reloading = new AtomicBoolean();
   private final AtomicBoolean stopping = new AtomicBoolean();
@@ -91,38 +91,38 @@ public final class Agent implements AutoCloseable {
   private final Map<String, LoopGroup> groups = Collections.synchronizedMap(new LinkedHashMap<>());
 
   /// Each host is opened once, by the agent or by an earlier caller.
-  private final Map<HostSettings, HostSetup> opened = new ConcurrentHashMap<>();
+  private final Map<HostSettings, ManagedHost> opened = new ConcurrentHashMap<>();
 
   /// A reload request with a waiting caller.
   private record ReloadRequest(
-      String author, String reason, CompletableFuture<ConfigurationSource.Change> answer) {}
+      String author, String reason, CompletableFuture<ConfigurationLoader.ReloadResult> result) {}
 
   private volatile Duration grace = GRACE;
 
   /// The agent's dependencies, so that tests can replace each.
   ///
   /// @param hosts makes hosts; given the state directory of the configuration
-  public record Parts(
+  public record Dependencies(
       TimeSource time,
       RandomGenerator random,
       HostFactory hosts,
-      Monitoring.Factory monitoring,
-      Secrets secrets) {}
+      MonitoringListener.Factory monitoring,
+      SecretReader secrets) {}
 
   /// Creates hosts from their settings.
   @FunctionalInterface
   public interface HostFactory {
-    HostSetup open(HostSettings settings, Path state);
+    ManagedHost open(HostSettings settings, Path state);
   }
 
   private Agent(
-      Parts parts,
-      ConfigurationSource source,
+      Dependencies dependencies,
+      ConfigurationLoader source,
       Configuration first,
-      Database database,
-      KnownSecrets known)
+      StateDatabase database,
+      SecretRegistry known)
       throws IOException {
-    this.parts = parts;
+    this.dependencies = dependencies;
     this.source = source;
     this.first = first;
     this.database = database;
@@ -132,25 +132,25 @@ public final class Agent implements AutoCloseable {
             locationOf(first),
             reserveOf(first),
             database,
-            parts.time(),
-            parts.random(),
-            Redaction.of(known::texts));
+            dependencies.time(),
+            dependencies.random(),
+            SecretRedactor.of(known::texts));
     var recorder = ChangeRecorder.open(audit, database);
     this.state =
         new AgentState(
             database,
             audit,
             recorder,
-            new ChangeService(parts.time()).recordedIn(recorder),
+            new ChangeService(dependencies.time()).recordedIn(recorder),
             RunHistory.open(database),
             ProblemStore.open(database),
             known.secrets(),
-            parts.time(),
+            dependencies.time(),
             () -> source.current().orElse(first));
-    this.monitoring = parts.monitoring().create(state);
-    this.clock = ClockWatch.open(parts.time(), database);
-    this.installation = Installation.open(database, parts.random());
-    this.wakeup = parts.time().newWakeup();
+    this.monitoring = dependencies.monitoring().create(state);
+    this.clock = ClockJumpDetector.open(dependencies.time(), database);
+    this.installation = InstallationId.open(database, dependencies.random());
+    this.wakeup = dependencies.time().newWakeup();
     state
         .changes()
         .subscribe(
@@ -160,30 +160,30 @@ public final class Agent implements AutoCloseable {
   /// Opens the agent's resources without contacting any host.
   ///
   /// @param file the main configuration file
-  /// @throws AgentRefused if the configuration is invalid; lists all errors
+  /// @throws AgentStartupException if the configuration is invalid; lists all errors
   /// @throws io.lumeo.state.StateException if another agent runs on the same state
   /// @throws IOException if a file cannot be read or written
-  public static Agent open(Path file, Parts parts) throws IOException {
+  public static Agent open(Path file, Dependencies dependencies) throws IOException {
     var directory = new ConfigurationDirectory(file);
     var reader = new ConfigurationReader();
     var configuration =
         switch (reader.read(directory.read())) {
-          case ReadResult.Valid(var valid) -> valid.readFrom(file);
-          case ReadResult.Refused(var mistakes) -> throw new AgentRefused(lines(mistakes));
+          case ConfigParseResult.Valid(var valid) -> valid.withFile(file);
+          case ConfigParseResult.Invalid(var errors) -> throw new AgentStartupException(lines(errors));
         };
     reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
-    var known = new KnownSecrets(parts.secrets());
-    var database = Database.open(configuration.statePlace(known.secrets()));
+    var known = new SecretRegistry(dependencies.secrets());
+    var database = StateDatabase.open(configuration.stateLocation(known.secrets()));
     try {
-      var history = ConfigurationHistory.open(database, parts.time());
-      var source = new ConfigurationSource(directory, reader, history);
+      var history = ConfigurationHistory.open(database, dependencies.time());
+      var source = new ConfigurationLoader(directory, reader, history);
       if (source.reload("agent", "the agent started")
-          instanceof ConfigurationSource.Change.Refused(var mistakes)) {
-        throw new AgentRefused(lines(mistakes));
+          instanceof ConfigurationLoader.ReloadResult.Refused(var errors)) {
+        throw new AgentStartupException(lines(errors));
       }
-      known.learn(configuration);
-      return new Agent(parts, source, configuration, database, known);
+      known.register(configuration);
+      return new Agent(dependencies, source, configuration, database, known);
     } catch (IOException | RuntimeException e) {
       database.close();
       throw e;
@@ -192,12 +192,12 @@ public final class Agent implements AutoCloseable {
 
   /// The disk reserve for a configuration's audit log and state. On a full disk some of it must be
   /// released before the state can be opened.
-  public static Reserve reserveOf(Configuration configuration) {
-    return new Reserve(configuration.audit().file(), configuration.state());
+  public static AuditSpaceReserve reserveOf(Configuration configuration) {
+    return new AuditSpaceReserve(configuration.audit().file(), configuration.state());
   }
 
-  private static String lines(List<Mistake> mistakes) {
-    return mistakes.stream().map(Mistake::toString).collect(Collectors.joining("\n"));
+  private static String lines(List<ConfigError> errors) {
+    return errors.stream().map(ConfigError::toString).collect(Collectors.joining("\n"));
   }
 
   /// Where a configuration's audit log is.
@@ -221,7 +221,7 @@ public final class Agent implements AutoCloseable {
   /// @throws IOException if the start or stop cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
   public void run() throws IOException, InterruptedException {
-    run(Supervisor.none());
+    run(SystemdNotifier.none());
   }
 
   /// Runs the agent and notifies the supervisor of readiness, liveness and shutdown. The agent is
@@ -229,12 +229,12 @@ public final class Agent implements AutoCloseable {
   ///
   /// @throws IOException if the start or stop cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
-  public void run(Supervisor supervisor) throws IOException, InterruptedException {
-    note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
+  public void run(SystemdNotifier supervisor) throws IOException, InterruptedException {
+    recordEvent("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
     var jobs = new LoopGroup();
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
-    for (var job : monitoring.duties()) {
-      jobs.add(job.name(), RECORD, HEARTBEAT_TIMEOUT, () -> job.perform(parts.time().instant()));
+    for (var job : monitoring.jobs()) {
+      jobs.add(job.name(), AUDIT_LOG, HEARTBEAT_TIMEOUT, () -> job.perform(dependencies.time().instant()));
     }
     try {
       openHosts(configuration());
@@ -243,30 +243,30 @@ public final class Agent implements AutoCloseable {
       while (!stopping.get()) {
         housekeep();
         feedWatchdog(supervisor, jobs);
-        wakeup.await(supervisor.within(HOUSEKEEPING_EVERY));
+        wakeup.await(supervisor.within(HOUSEKEEPING_INTERVAL));
         if (reloading.getAndSet(false) && !stopping.get()) {
           reloadNow("agent", "reload requested", supervisor, jobs);
         }
         for (ReloadRequest request; (request = reloadRequests.poll()) != null; ) {
-          request.answer.complete(reloadNow(request.author, request.reason, supervisor, jobs));
+          request.result.complete(reloadNow(request.author, request.reason, supervisor, jobs));
         }
       }
       supervisor.stopping();
     } finally {
       stopping.set(true);
       for (var request = reloadRequests.poll(); request != null; request = reloadRequests.poll()) {
-        request.answer().completeExceptionally(new IOException("the agent is stopping"));
+        request.result().completeExceptionally(new IOException("the agent is stopping"));
       }
       var all = new ArrayList<>(groups.values());
       all.add(jobs);
       stop(all);
       groups.clear();
-      note("agent.stop", AuditResult.DONE, "all work has finished");
+      recordEvent("agent.stop", AuditResult.DONE, "all work has finished");
     }
   }
 
   /// A hung loop means an unmanaged host or unsent alerts, and only a restart helps.
-  private void feedWatchdog(Supervisor supervisor, LoopGroup jobs) throws InterruptedException {
+  private void feedWatchdog(SystemdNotifier supervisor, LoopGroup jobs) throws InterruptedException {
     var hanging =
         Stream.concat(groups.entrySet().stream(), Stream.of(Map.entry("duties", jobs)))
             .filter(group -> !group.getValue().isAlive())
@@ -285,11 +285,11 @@ public final class Agent implements AutoCloseable {
   private void housekeep() {
     audit.reserve().refill();
     try {
-      var now = parts.time().instant();
-      state.runs().forget(now.minus(RUN_RETENTION));
-      audit.forget(now.minus(configuration().audit().indexed()), MAX_INDEXED);
+      var now = dependencies.time().instant();
+      state.runs().prune(now.minus(RUN_RETENTION));
+      audit.pruneIndex(now.minus(configuration().audit().indexed()), MAX_INDEXED);
     } catch (RuntimeException stateIsFull) {
-      reportFailure("agent", RECORD, stateIsFull);
+      reportFailure("agent", AUDIT_LOG, stateIsFull);
     }
   }
 
@@ -297,7 +297,7 @@ public final class Agent implements AutoCloseable {
     return state.configuration().get();
   }
 
-  private void note(String verb, AuditResult result, String reason) throws IOException {
+  private void recordEvent(String verb, AuditResult result, String reason) throws IOException {
     var entry = AuditEntry.of("agent", "local", verb, result, reason);
     if (result == AuditResult.DONE) {
       audit.end(List.of(entry)); // from the reserve: an agent starts and stops on a full disk too
@@ -313,7 +313,7 @@ public final class Agent implements AutoCloseable {
     private final List<WorkLoop> loops = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
-    private volatile @Nullable HostWork work;
+    private volatile @Nullable HostWorker work;
 
     boolean isStopping() {
       return stopRequested.get() || stopping.get();
@@ -333,7 +333,7 @@ public final class Agent implements AutoCloseable {
               state.problems().clear(name, ProblemCode.AUDIT_LOG_BROKEN, record);
             }
           };
-      loops.add(new WorkLoop(parts.time(), round, this::isStopping, listener, heartbeatTimeout));
+      loops.add(new WorkLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
       return loops.getLast();
     }
 
@@ -400,17 +400,17 @@ public final class Agent implements AutoCloseable {
   }
 
   /// A configured host, also before its first poll. Nothing is asked of it.
-  HostSetup setup(HostSettings settings) {
+  ManagedHost setup(HostSettings settings) {
     return opened.computeIfAbsent(
-        settings, _ -> installation.own(parts.hosts().open(settings, configuration().state())));
+        settings, _ -> installation.scope(dependencies.hosts().open(settings, configuration().state())));
   }
 
-  private LoopGroup group(HostSetup host) {
+  private LoopGroup group(ManagedHost host) {
     var group = new LoopGroup();
-    var work = new HostWork(host, state, monitoring, clock, this::destination, group::isStopping);
+    var work = new HostWorker(host, state, monitoring, clock, this::destination, group::isStopping);
     group.work = work;
     var name = host.name();
-    var poll = group.add(name, RECORD, HEARTBEAT_TIMEOUT, work::watch);
+    var poll = group.add(name, AUDIT_LOG, HEARTBEAT_TIMEOUT, work::monitor);
     // After a round, not after each change: one round may make a thousand snapshots.
     UnaryOperator<WorkLoop.Round> thenPoll =
         round ->
@@ -422,14 +422,14 @@ public final class Agent implements AutoCloseable {
               }
               return next;
             };
-    group.add(name, RECORD + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
-    group.add(name, RECORD + " of maintenance", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
-    group.add(name, RECORD + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
+    group.add(name, AUDIT_LOG + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
+    group.add(name, AUDIT_LOG + " of maintenance", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
+    group.add(name, AUDIT_LOG + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
     return group;
   }
 
   /// A host that copies can go to, by name: a managed one, or a migration's own.
-  private Optional<HostSetup> destination(String name) {
+  private Optional<ManagedHost> destination(String name) {
     return host(name)
         .or(() ->
             hostsOfMigrations(configuration())
@@ -439,16 +439,16 @@ public final class Agent implements AutoCloseable {
   }
 
   private static Stream<HostSettings> hostsOfMigrations(Configuration configuration) {
-    return Migration.allOf(configuration).stream()
+    return VolumeMigration.allOf(configuration).stream()
         .flatMap(migration -> migration.settings().host().stream());
   }
 
   /// A currently managed host, by name.
-  private Optional<HostSetup> host(String name) {
-    return work(name).map(HostWork::host);
+  private Optional<ManagedHost> host(String name) {
+    return work(name).map(HostWorker::host);
   }
 
-  private Optional<HostWork> work(String host) {
+  private Optional<HostWorker> work(String host) {
     return Optional.ofNullable(groups.get(host)).map(group -> group.work);
   }
 
@@ -465,7 +465,7 @@ public final class Agent implements AutoCloseable {
                 ProblemCode.AUDIT_LOG_BROKEN,
                 record,
                 String.valueOf(problem.getMessage()),
-                parts.time().instant());
+                dependencies.time().instant());
       } catch (RuntimeException stateIsFull) {
         LOG.log(System.Logger.Level.ERROR, "cannot write to the state file", stateIsFull);
       }
@@ -484,11 +484,11 @@ public final class Agent implements AutoCloseable {
   ///
   /// @param author the user who changed the files
   /// @param reason the reason for the change
-  public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
+  public CompletableFuture<ConfigurationLoader.ReloadResult> reload(String author, String reason) {
     var request = new ReloadRequest(author, reason, new CompletableFuture<>());
     reloadRequests.add(request);
     wakeup.wake();
-    return request.answer();
+    return request.result();
   }
 
   /// Polls a host on the caller's thread if it changed since its last poll, so that the next
@@ -508,18 +508,18 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  private ConfigurationSource.Change reloadNow(
-      String author, String reason, Supervisor supervisor, LoopGroup jobs)
+  private ConfigurationLoader.ReloadResult reloadNow(
+      String author, String reason, SystemdNotifier supervisor, LoopGroup jobs)
       throws InterruptedException {
     var change = source.reload(author, reason);
     switch (change) {
-      case ConfigurationSource.Change.Refused(var mistakes) ->
-          noteReload(
+      case ConfigurationLoader.ReloadResult.Refused(var errors) ->
+          recordReload(
               AuditResult.REFUSED,
-              "keeping the previous configuration: " + lines(mistakes).replace("\n", "; "));
-      case ConfigurationSource.Change.Applied(var version, var configuration) -> {
-        known.learn(configuration);
-        noteReload(
+              "keeping the previous configuration: " + lines(errors).replace("\n", "; "));
+      case ConfigurationLoader.ReloadResult.Applied(var version, var configuration) -> {
+        known.register(configuration);
+        recordReload(
             AuditResult.DONE,
             "version %d%s".formatted(version.number(), restartNote(configuration)));
         closeHosts(configuration);
@@ -533,9 +533,9 @@ public final class Agent implements AutoCloseable {
   }
 
   /// A full disk must neither block a new configuration nor end the agent.
-  private void noteReload(AuditResult result, String reason) {
+  private void recordReload(AuditResult result, String reason) {
     try {
-      note("config.reload", result, reason);
+      recordEvent("config.reload", result, reason);
     } catch (IOException notRecorded) {
       LOG.log(System.Logger.Level.WARNING, "reload requested: " + reason, notRecorded);
     }

@@ -5,8 +5,8 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.state.StateDatabase;
 import java.util.function.Supplier;
 
 /// The state shared by an agent's parts. All of it is safe for use by several threads.
@@ -15,21 +15,21 @@ import java.util.function.Supplier;
 /// @param changes records in `recorder` and notifies the agent of each applied change
 /// @param configuration the current one
 public record AgentState(
-    Database database,
+    StateDatabase database,
     AuditLog audit,
     ChangeRecorder recorder,
     ChangeService changes,
     RunHistory runs,
     ProblemStore problems,
-    Secrets secrets,
+    SecretReader secrets,
     TimeSource time,
     Supplier<Configuration> configuration) {
 
   /// Returns a copy for manual runs, whose audit entries name the user instead of the schedule.
   ///
-  /// @param person the actor name: `uid:0`
-  public AgentState askedBy(String person, boolean isDry) {
-    var named = recorder.askedBy(person);
+  /// @param user the actor name: `uid:0`
+  public AgentState requestedBy(String user, boolean isDry) {
+    var named = recorder.requestedBy(user);
     var service = changes.recordedIn(named).dryRun(isDry);
     return new AgentState(
         database, audit, named, service, runs, problems, secrets, time, configuration);

@@ -1,9 +1,9 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.process.PendingReload;
-import io.lumeo.agent.process.Signals;
-import io.lumeo.agent.process.Supervisor;
-import io.lumeo.configuration.ConfigurationSource;
+import io.lumeo.agent.process.SignalHandlers;
+import io.lumeo.agent.process.SystemdNotifier;
+import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.settings.HostSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,37 +20,37 @@ public final class EmbeddedAgent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(EmbeddedAgent.class.getName());
 
   private final Agent agent;
-  private final Supervisor supervisor;
+  private final SystemdNotifier supervisor;
   private @Nullable Thread thread;
   private volatile @Nullable String problem;
 
-  private EmbeddedAgent(Agent agent, Supervisor supervisor) {
+  private EmbeddedAgent(Agent agent, SystemdNotifier supervisor) {
     this.agent = agent;
     this.supervisor = supervisor;
   }
 
-  /// Opens the agent. No host is contacted before [#begin].
+  /// Opens the agent. No host is contacted before [#start].
   ///
   /// @param file the main configuration file
-  /// @param isMeant whether a SIGHUP requests a reload; the process handles the others
-  /// @throws AgentRefused if the configuration is invalid; lists all errors
+  /// @param isReloadSignal whether a SIGHUP requests a reload; the process handles the others
+  /// @throws AgentStartupException if the configuration is invalid; lists all errors
   /// @throws IOException if the agent's files cannot be opened
-  public static EmbeddedAgent open(Path file, Agent.Parts parts, BooleanSupplier isMeant)
+  public static EmbeddedAgent open(Path file, Agent.Dependencies parts, BooleanSupplier isReloadSignal)
       throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
     var reloads = new PendingReload();
-    Signals.on(
+    SignalHandlers.on(
         "HUP",
         () -> {
-          if (isMeant.getAsBoolean()) {
-            reloads.ask();
+          if (isReloadSignal.getAsBoolean()) {
+            reloads.request();
           }
         });
-    Signals.on(Signals.RELOAD, reloads::ask);
+    SignalHandlers.on(SignalHandlers.RELOAD, reloads::request);
     var agent = Agent.open(file, parts);
-    reloads.to(agent::reload);
-    return new EmbeddedAgent(agent, Supervisor.ofProcess());
+    reloads.connect(agent::reload);
+    return new EmbeddedAgent(agent, SystemdNotifier.ofProcess());
   }
 
   /// The agent's shared state, for queries and manual runs.
@@ -59,7 +59,7 @@ public final class EmbeddedAgent implements AutoCloseable {
   }
 
   /// Starts managing the hosts, and tells the supervisor that the process is ready.
-  public synchronized void begin() {
+  public synchronized void start() {
     thread = Thread.ofPlatform().name("agent").start(this::run);
   }
 
@@ -83,12 +83,12 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// Reloads the configuration for a caller who has changed the files.
   ///
   /// @return the result of the reload
-  public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
+  public CompletableFuture<ConfigurationLoader.ReloadResult> reload(String author, String reason) {
     return agent.reload(author, reason);
   }
 
-  /// A configured host as the agent has it, also before [#begin].
-  public HostSetup setup(HostSettings settings) {
+  /// A configured host as the agent has it, also before [#start].
+  public ManagedHost setup(HostSettings settings) {
     return agent.setup(settings);
   }
 
@@ -103,7 +103,7 @@ public final class EmbeddedAgent implements AutoCloseable {
   }
 
   /// Stops after running work has finished. The state stays readable.
-  public synchronized void end() {
+  public synchronized void stop() {
     agent.stop();
     var running = thread;
     while (running != null && running.isAlive()) {
@@ -117,7 +117,7 @@ public final class EmbeddedAgent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    end();
+    stop();
     agent.close();
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.Heartbeat;
+import io.lumeo.agent.process.WatchdogHeartbeat;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.audit.Executed;
+import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The commands of a host as a driver gets them: with a default deadline, reported to the thread's
-/// [Heartbeat], captured for the audit log, and batched with a poll's [Prefetch].
+/// [WatchdogHeartbeat], captured for the audit log, and batched with a poll's [Prefetch].
 ///
 /// Safe for use by several threads: each captures and prefetches only its own commands.
 public final class InstrumentedCommands implements CommandRunner {
@@ -28,7 +28,7 @@ public final class InstrumentedCommands implements CommandRunner {
 
   /// Captures the commands of a plan and of its undo steps, so that the audit log holds what was
   /// executed and not what was planned.
-  public record Transcript(Plan plan, List<Executed> lines) {
+  public record Transcript(Plan plan, List<ExecutedCommand> lines) {
     public Transcript(Plan plan) {
       this(plan, new CopyOnWriteArrayList<>());
     }
@@ -40,7 +40,7 @@ public final class InstrumentedCommands implements CommandRunner {
       return ScopedValue.where(TRANSCRIPT, this).call(work);
     }
 
-    private void add(Executed line) {
+    private void add(ExecutedCommand line) {
       if (plan.steps().stream()
           .anyMatch(
               step -> line.argv().equals(step.arguments()) || line.argv().equals(step.undo()))) {
@@ -91,17 +91,17 @@ public final class InstrumentedCommands implements CommandRunner {
   }
 
   @Override
-  public CommandRunner prefetch(List<HostCommand> questions) throws HostCommandException, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> queries) throws HostCommandException, InterruptedException {
     var prefetch = PREFETCH.orElse(new Prefetch(List.of()));
-    var all = Stream.concat(questions.stream(), prefetch.wanted.stream()).map(this::timed).toList();
-    Heartbeat.beginCommand(
+    var all = Stream.concat(queries.stream(), prefetch.wanted.stream()).map(this::timed).toList();
+    WatchdogHeartbeat.beginCommand(
         all.stream().map(HostCommand::timeout).reduce(Duration.ZERO, Duration::plus));
     try {
       var results = commands.prefetch(all);
       prefetch.results = results;
       return new InstrumentedCommands(results, deadline, time);
     } finally {
-      Heartbeat.progress();
+      WatchdogHeartbeat.progress();
     }
   }
 
@@ -112,16 +112,16 @@ public final class InstrumentedCommands implements CommandRunner {
     var timed = timed(command);
     var began = time.nanos();
     var exit = -1;
-    Heartbeat.beginCommand(timed.timeout());
+    WatchdogHeartbeat.beginCommand(timed.timeout());
     try {
       var result = (results == null ? commands : results).run(timed);
       exit = result.exitCode();
       return result;
     } finally {
-      Heartbeat.progress();
+      WatchdogHeartbeat.progress();
       if (TRANSCRIPT.isBound()) {
         var took = Duration.ofNanos(time.nanos() - began);
-        TRANSCRIPT.get().add(new Executed(command.arguments(), exit, took));
+        TRANSCRIPT.get().add(new ExecutedCommand(command.arguments(), exit, took));
       }
     }
   }

@@ -7,12 +7,12 @@ import java.util.List;
 /// concurrent. A listener must not block; slow work is a [PeriodicJob].
 @FunctionalInterface
 public interface PollListener {
-  void look(PollResult look);
+  void onPoll(PollResult result);
 
   /// The commands it will run on a host after the next poll. They are sent along with that.
   ///
-  /// @param anew whether that poll reads the whole inventory
-  default Prefetch prefetch(HostSetup host, boolean anew) {
+  /// @param isFullInventory whether that poll reads the whole inventory
+  default Prefetch prefetch(ManagedHost host, boolean isFullInventory) {
     return new Prefetch(List.of());
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The result of polling one host.
 public sealed interface PollResult {
-  HostSetup host();
+  ManagedHost host();
 
   Instant at();
 
@@ -18,10 +18,10 @@ public sealed interface PollResult {
   /// @param inventory the latest inventory, taken at `inventory.takenAt()`
   /// @param usage newer usage figures, which override the inventory's
   /// @param cost the duration of the poll
-  record Seen(
-      HostSetup host, Instant at, Inventory inventory, List<UsageSample> usage, Duration cost)
+  record Success(
+      ManagedHost host, Instant at, Inventory inventory, List<UsageSample> usage, Duration cost)
       implements PollResult {
-    public Seen {
+    public Success {
       usage = List.copyOf(usage);
     }
   }
@@ -30,6 +30,6 @@ public sealed interface PollResult {
   ///
   /// @param reason one sentence
   /// @param last the latest inventory, or null if there is none
-  record Missed(HostSetup host, Instant at, String reason, @Nullable Inventory last)
+  record Failure(ManagedHost host, Instant at, String reason, @Nullable Inventory last)
       implements PollResult {}
 }

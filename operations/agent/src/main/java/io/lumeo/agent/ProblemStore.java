@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.time.Instant;
 import java.util.List;
@@ -29,21 +29,21 @@ public final class ProblemStore {
           ) WITHOUT ROWID;
           """);
 
-  private final Database database;
+  private final StateDatabase database;
 
   /// Cache of the state file, to avoid queries: the reason by host, code and object. Writer only.
   private final Map<Key, String> known = new ConcurrentHashMap<>();
 
   private record Key(String host, ProblemCode code, String object) {}
 
-  private ProblemStore(Database database) {
+  private ProblemStore(StateDatabase database) {
     this.database = database;
   }
 
   /// The problems in a state file that is open for writing.
   ///
   /// @throws StateException if a newer program wrote it
-  public static ProblemStore open(Database database) throws StateException {
+  public static ProblemStore open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     var problems = new ProblemStore(database);
     for (var problem : problems.all()) {
@@ -54,7 +54,7 @@ public final class ProblemStore {
   }
 
   /// The problems in a state file that may be open for reading only.
-  public static ProblemStore view(Database database) {
+  public static ProblemStore view(StateDatabase database) {
     return new ProblemStore(database);
   }
 
@@ -102,7 +102,7 @@ public final class ProblemStore {
   /// Resolves problems of some codes whose objects no longer exist.
   ///
   /// @param objects all that is there
-  public void forgetGone(String host, Set<ProblemCode> codes, Set<String> objects) {
+  public void clearMissing(String host, Set<ProblemCode> codes, Set<String> objects) {
     for (var key : Set.copyOf(known.keySet())) {
       if (key.host.equals(host) && codes.contains(key.code) && !objects.contains(key.object)) {
         clear(host, key.code, key.object);

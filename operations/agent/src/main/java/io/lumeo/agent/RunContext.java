@@ -1,12 +1,12 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.policies.RunPlanner;
-import io.lumeo.policies.Timetable;
+import io.lumeo.policies.ScheduledRunPlanner;
+import io.lumeo.policies.JobSchedule;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// @param inspected the UUIDs of the snapshots under verification, which must not be deleted
 /// @param stopping whether the process is shutting down; deferrable work is then skipped
 public record RunContext(
-    HostSetup host,
+    ManagedHost host,
     AgentState state,
     ForecastSource forecasts,
     Supplier<Duration> clockMoved,
@@ -38,7 +38,7 @@ public record RunContext(
 
   /// For a run by hand, which trusts the clock.
   public RunContext(
-      HostSetup host, AgentState state, ForecastSource forecasts, BooleanSupplier stopping) {
+      ManagedHost host, AgentState state, ForecastSource forecasts, BooleanSupplier stopping) {
     this(host, state, forecasts, () -> Duration.ZERO, ConcurrentHashMap.newKeySet(), stopping);
   }
 
@@ -72,21 +72,21 @@ public record RunContext(
   }
 
   /// The intent of a scheduled run on this host.
-  public Intent intent(String actor, String verb, String target) {
-    return Intent.scheduled(actor, verb, name(), target);
+  public AuditIntent intent(String actor, String verb, String target) {
+    return AuditIntent.scheduled(actor, verb, name(), target);
   }
 
   /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult attempt(Intent intent, Change change, String reason) throws IOException {
+  public ActionResult attempt(AuditIntent intent, Change change, String reason) throws IOException {
     return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());
   }
 
   /// Records that a rule rejected an action.
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult refuse(Intent intent, String reason) throws IOException {
+  public ActionResult refuse(AuditIntent intent, String reason) throws IOException {
     return state.changes().refuse(intent, reason);
   }
 
@@ -108,30 +108,30 @@ public record RunContext(
   ///
   /// @param run the started run to execute now
   /// @param next when the next run is due
-  public record Due(Optional<RunRecord> run, Instant next) {}
+  public record DueRun(Optional<RunRecord> run, Instant next) {}
 
   /// Begins the run of a task that is due, at most once: its start is stored first.
   ///
   /// @throws IOException if a skipped run cannot be recorded; nothing is begun then
-  public Due beginDue(Task task, String actor, Timetable timetable) throws IOException {
+  public DueRun beginDue(RecurringTask task, String actor, JobSchedule timetable) throws IOException {
     var now = now();
     var handled = history().handledUpTo(task, name(), now);
-    var plan = RunPlanner.plan(timetable, handled, at -> history().isBegun(task, name(), at), now);
+    var plan = ScheduledRunPlanner.plan(timetable, handled, at -> history().isBegun(task, name(), at), now);
     var verb = task.kind().name().toLowerCase(Locale.ROOT) + ".skip";
     for (var skip : plan.skips()) {
-      var intent = new Intent(actor, "schedule", verb, name(), List.of());
-      state.recorder().note(intent, AuditResult.REFUSED, skip.reason());
+      var intent = new AuditIntent(actor, "schedule", verb, name(), List.of());
+      state.recorder().recordEvent(intent, AuditResult.REFUSED, skip.reason());
     }
     var at = plan.run();
     if (!plan.skips().isEmpty() || !plan.handledUpTo().equals(handled)) {
       // The schedule moves past a run only together with its start, so that a crash loses none.
       var upTo = at != null && handled.isBefore(plan.handledUpTo()) ? handled : plan.handledUpTo();
-      history().settle(task, name(), upTo, plan.skips());
+      history().markHandled(task, name(), upTo, plan.skips());
     }
     return at != null && history().begin(task, name(), at, now, plan.handledUpTo())
-        ? new Due(
-            Optional.of(new RunRecord(task, name(), at, now, Optional.empty())), plan.lookAgainAt())
-        : new Due(Optional.empty(), plan.lookAgainAt());
+        ? new DueRun(
+            Optional.of(new RunRecord(task, name(), at, now, Optional.empty())), plan.nextDueAt())
+        : new DueRun(Optional.empty(), plan.nextDueAt());
   }
 
   /// Stores how a run ended.

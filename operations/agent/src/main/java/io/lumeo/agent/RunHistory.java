@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.policies.RunPlan;
-import io.lumeo.state.Database;
+import io.lumeo.policies.SchedulingDecision;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -55,27 +55,27 @@ public final class RunHistory {
           ) WITHOUT ROWID;
           """);
 
-  private final Database database;
+  private final StateDatabase database;
 
-  private RunHistory(Database database) {
+  private RunHistory(StateDatabase database) {
     this.database = database;
   }
 
   /// The runs in a state file that is open for writing.
   ///
   /// @throws StateException if a newer program wrote it
-  public static RunHistory open(Database database) throws StateException {
+  public static RunHistory open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new RunHistory(database);
   }
 
   /// The runs in a state file that may be open for reading only.
-  public static RunHistory view(Database database) {
+  public static RunHistory view(StateDatabase database) {
     return new RunHistory(database);
   }
 
   /// The time up to which the schedule is handled. A new task starts at `now`.
-  public Instant handledUpTo(Task task, String host, Instant now) {
+  public Instant handledUpTo(RecurringTask task, String host, Instant now) {
     var known = time(task, host, "handled_up_to");
     if (known.isPresent()) {
       return known.get();
@@ -91,27 +91,27 @@ public final class RunHistory {
   }
 
   /// When a task was first seen, if it was.
-  public Optional<Instant> firstSeen(Task task, String host) {
+  public Optional<Instant> firstSeen(RecurringTask task, String host) {
     return time(task, host, "first_seen");
   }
 
   /// The time up to which a task's schedule is handled; empty for a task not seen yet.
-  public Optional<Instant> settledUpTo(Task task, String host) {
+  public Optional<Instant> findHandledUpTo(RecurringTask task, String host) {
     return time(task, host, "handled_up_to");
   }
 
-  private Optional<Instant> time(Task task, String host, String column) {
+  private Optional<Instant> time(RecurringTask task, String host, String column) {
     return number("run_task", column, task, host).map(Instant::ofEpochMilli);
   }
 
-  private Optional<Long> number(String table, String column, Task task, String host) {
+  private Optional<Long> number(String table, String column, RecurringTask task, String host) {
     var query = "SELECT %s FROM %s WHERE task = ? AND host = ?".formatted(column, table);
     return database.read(
         handle -> handle.select(query, task.toString(), host).mapTo(Long.class).findOne());
   }
 
   /// Notes how many volumes a task is for on a host now.
-  public void selected(Task task, String host, int volumes) {
+  public void selected(RecurringTask task, String host, int volumes) {
     if (!selected(task, host).equals(OptionalInt.of(volumes))) {
       database.write(handle ->
           handle.execute(
@@ -124,14 +124,14 @@ public final class RunHistory {
   }
 
   /// How many volumes a task selected when last evaluated; empty if it never was.
-  public OptionalInt selected(Task task, String host) {
+  public OptionalInt selected(RecurringTask task, String host) {
     return number("run_selection", "volumes", task, host).stream()
         .mapToInt(Long::intValue)
         .findAny();
   }
 
   /// Whether a run for a scheduled instant was ever begun.
-  public boolean isBegun(Task task, String host, Instant scheduledAt) {
+  public boolean isBegun(RecurringTask task, String host, Instant scheduledAt) {
     return newest("scheduled = ?", task, host, scheduledAt.toEpochMilli()).isPresent();
   }
 
@@ -139,7 +139,7 @@ public final class RunHistory {
   ///
   /// @return false if the run was already started and must not start again
   public boolean begin(
-      Task task, String host, Instant scheduledAt, Instant now, Instant handledUpTo) {
+      RecurringTask task, String host, Instant scheduledAt, Instant now, Instant handledUpTo) {
     return database.write(handle -> {
       var added =
           handle.execute(
@@ -155,13 +155,13 @@ public final class RunHistory {
   }
 
   /// Marks the schedule as handled up to `handledUpTo`, and counts the skipped runs.
-  public void settle(Task task, String host, Instant handledUpTo, List<RunPlan.Skip> skips) {
-    var skipped = skips.stream().mapToInt(RunPlan.Skip::count).sum();
+  public void markHandled(RecurringTask task, String host, Instant handledUpTo, List<SchedulingDecision.SkippedRuns> skips) {
+    var skipped = skips.stream().mapToInt(SchedulingDecision.SkippedRuns::count).sum();
     database.write(handle -> handled(handle, task, host, handledUpTo, skipped));
   }
 
   private static int handled(
-      Handle handle, Task task, String host, Instant handledUpTo, int skipped) {
+      Handle handle, RecurringTask task, String host, Instant handledUpTo, int skipped) {
     return handle.execute(
         "UPDATE run_task SET handled_up_to = ?, skipped = skipped + ? WHERE task = ? AND host = ?",
         handledUpTo.toEpochMilli(),
@@ -187,7 +187,7 @@ public final class RunHistory {
   }
 
   /// Notes a run that follows no schedule, with its end.
-  public void add(Task task, String host, Instant begunAt, RunRecord.End end) {
+  public void add(RecurringTask task, String host, Instant begunAt, RunRecord.End end) {
     database.write(handle -> {
       handle.execute(
           "INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?)"
@@ -204,7 +204,7 @@ public final class RunHistory {
     });
   }
 
-  private static int count(Handle handle, Task task, String host, RunRecord.Result result) {
+  private static int count(Handle handle, RecurringTask task, String host, RunRecord.Result result) {
     return handle.execute(
         "INSERT INTO run_count VALUES (?, ?, ?, 1)"
             + " ON CONFLICT (task, host, result) DO UPDATE SET runs = run_count.runs + 1",
@@ -214,7 +214,7 @@ public final class RunHistory {
   }
 
   /// Total runs by result, including pruned ones: the counts never fall.
-  public Map<RunRecord.Result, Long> counts(Task task, String host) {
+  public Map<RunRecord.Result, Long> counts(RecurringTask task, String host) {
     var query = "SELECT result, runs FROM run_count WHERE task = ? AND host = ?";
     var counts = new EnumMap<RunRecord.Result, Long>(RunRecord.Result.class);
     database
@@ -228,7 +228,7 @@ public final class RunHistory {
   }
 
   /// Forgets runs that ended before `before`, but for the last and the last success of each task.
-  public void forget(Instant before) {
+  public void prune(Instant before) {
     database.write(handle ->
         handle.execute(
             """
@@ -242,37 +242,37 @@ public final class RunHistory {
   }
 
   /// A host's runs that began and have no recorded end, oldest first.
-  public List<RunRecord> underWay(String host) {
+  public List<RunRecord> inProgress(String host) {
     return select("host = ? AND ended IS NULL ORDER BY begun", host);
   }
 
   /// The latest runs of a task on a host, the newest first.
-  public List<RunRecord> latest(Task task, String host, int limit) {
+  public List<RunRecord> latest(RecurringTask task, String host, int limit) {
     return select(
         "task = ? AND host = ? ORDER BY scheduled DESC LIMIT " + limit, task.toString(), host);
   }
 
   /// The latest run of a task on a host.
-  public Optional<RunRecord> last(Task task, String host) {
+  public Optional<RunRecord> last(RecurringTask task, String host) {
     return latest(task, host, 1).stream().findFirst();
   }
 
   /// The latest fully successful run.
-  public Optional<RunRecord> lastSuccess(Task task, String host) {
+  public Optional<RunRecord> lastSuccess(RecurringTask task, String host) {
     return newest("result = ?", task, host, RunRecord.Result.DONE.name());
   }
 
   /// The latest run that was not interrupted.
-  public Optional<RunRecord> lastEnded(Task task, String host) {
+  public Optional<RunRecord> lastEnded(RecurringTask task, String host) {
     return newest("result <> ?", task, host, RunRecord.Result.INTERRUPTED.name());
   }
 
   /// How many scheduled runs were skipped.
-  public long skipped(Task task, String host) {
+  public long skipped(RecurringTask task, String host) {
     return number("run_task", "skipped", task, host).orElse(0L);
   }
 
-  private Optional<RunRecord> newest(String condition, Task task, String host, Object value) {
+  private Optional<RunRecord> newest(String condition, RecurringTask task, String host, Object value) {
     var clause =
         "task = ? AND host = ? AND %s ORDER BY scheduled DESC LIMIT 1".formatted(condition);
     return select(clause, task.toString(), host, value).stream().findFirst();
@@ -291,7 +291,7 @@ public final class RunHistory {
     var ended = Instant.ofEpochMilli(row.getLong("ended"));
     var detail = row.getString("detail");
     return new RunRecord(
-        Task.parse(row.getString("task")),
+        RecurringTask.parse(row.getString("task")),
         row.getString("host"),
         Instant.ofEpochMilli(row.getLong("scheduled")),
         Instant.ofEpochMilli(row.getLong("begun")),

@@ -8,7 +8,7 @@ import java.util.Optional;
 /// @param scheduledAt the instant it was scheduled for, without jitter
 /// @param end how it ended; empty while it runs, or after a crash until it is recovered
 public record RunRecord(
-    Task task, String host, Instant scheduledAt, Instant begunAt, Optional<End> end) {
+    RecurringTask task, String host, Instant scheduledAt, Instant begunAt, Optional<End> end) {
 
   /// How a run ended.
   ///

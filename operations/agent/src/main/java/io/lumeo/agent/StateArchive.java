@@ -4,10 +4,10 @@ import io.lumeo.common.Sha256;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class StateArchive {
   private static final String CONFIGURATION = "configuration/";
   private static final String STATE = "state.db";
   private static final String RECORD = "record/";
-  private static final String SUMS = "SHA256SUMS";
+  private static final String CHECKSUMS = "SHA256SUMS";
 
   private static final DateTimeFormatter STAMP =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
@@ -65,14 +65,14 @@ public final class StateArchive {
   /// @param main the configuration's main file
   /// @param secrets reads the password of a database
   /// @throws IOException if something cannot be read or written; `target` is not there then
-  public static Summary backUp(Path main, Configuration configuration, Secrets secrets, Path target)
+  public static Summary backUp(Path main, Configuration configuration, SecretReader secrets, Path target)
       throws IOException {
     var directory = target.toAbsolutePath().getParent();
     Files.createFile(
         target, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     var copy = Files.createTempDirectory(directory, ".lumeo-state");
     try {
-      var sums = new TreeMap<String, String>();
+      var checksums = new TreeMap<String, String>();
       try (var archive = new ZipOutputStream(Files.newOutputStream(target))) {
         for (var source : new ConfigurationDirectory(main).read()) {
           var name =
@@ -81,29 +81,29 @@ public final class StateArchive {
                   : CONFIGURATION + "lumeo.yaml";
           add(
               archive,
-              sums,
+              checksums,
               name,
               out -> out.write(source.text().getBytes(StandardCharsets.UTF_8)));
         }
-        var state = configuration.statePlace(secrets);
-        if (Database.isThere(state)) {
+        var state = configuration.stateLocation(secrets);
+        if (StateDatabase.exists(state)) {
           var whole = copy.resolve(STATE);
-          try (var database = Database.openBeside(state)) {
+          try (var database = StateDatabase.openShared(state)) {
             database.copyTo(whole);
           }
-          add(archive, sums, STATE, out -> Files.copy(whole, out));
+          add(archive, checksums, STATE, out -> Files.copy(whole, out));
         }
         for (var file : Agent.locationOf(configuration).files()) {
-          add(archive, sums, RECORD + file.getFileName(), out -> Files.copy(file, out));
+          add(archive, checksums, RECORD + file.getFileName(), out -> Files.copy(file, out));
         }
-        archive.putNextEntry(new ZipEntry(SUMS));
-        for (var sum : sums.entrySet()) {
+        archive.putNextEntry(new ZipEntry(CHECKSUMS));
+        for (var checksum : checksums.entrySet()) {
           archive.write(
-              "%s  %s\n".formatted(sum.getValue(), sum.getKey()).getBytes(StandardCharsets.UTF_8));
+              "%s  %s\n".formatted(checksum.getValue(), checksum.getKey()).getBytes(StandardCharsets.UTF_8));
         }
         archive.closeEntry();
       }
-      return new Summary(target, sums.size(), Files.size(target), List.of());
+      return new Summary(target, checksums.size(), Files.size(target), List.of());
     } catch (IOException | RuntimeException e) {
       Files.deleteIfExists(target);
       throw e;
@@ -120,13 +120,13 @@ public final class StateArchive {
   }
 
   private static void add(
-      ZipOutputStream archive, Map<String, String> sums, String name, Content content)
+      ZipOutputStream archive, Map<String, String> checksums, String name, Content content)
       throws IOException {
     archive.putNextEntry(new ZipEntry(name));
     var digest = Sha256.newDigest();
     content.writeTo(new DigestOutputStream(archive, digest));
     archive.closeEntry();
-    sums.put(name, HexFormat.of().formatHex(digest.digest()));
+    checksums.put(name, HexFormat.of().formatHex(digest.digest()));
   }
 
   // --- restore
@@ -135,12 +135,12 @@ public final class StateArchive {
   ///
   /// @param configuration what its configuration says: where the rest goes
   /// @param sources its configuration's files, if they are to be brought back
-  public record Checked(
-      Path archive, Configuration configuration, List<SourceText> sources, List<String> entries) {
+  public record VerifiedArchive(
+      Path archive, Configuration configuration, List<ConfigFileText> sources, List<String> entries) {
 
     /// Returns a copy without the archived configuration; `other` determines the restore locations.
-    public Checked into(Configuration other) {
-      return new Checked(
+    public VerifiedArchive into(Configuration other) {
+      return new VerifiedArchive(
           archive,
           other,
           List.of(),
@@ -151,12 +151,12 @@ public final class StateArchive {
   /// Verifies all checksums of an archive without changing anything.
   ///
   /// @throws IOException if the file is damaged or is not a state archive
-  public static Checked check(Path archive) throws IOException {
+  public static VerifiedArchive verify(Path archive) throws IOException {
     try (var zip = new ZipFile(archive.toFile())) {
-      var sums = sums(archive, zip);
-      var sources = new ArrayList<SourceText>();
-      for (var sum : sums.entrySet()) {
-        var name = sum.getKey();
+      var checksums = checksums(archive, zip);
+      var sources = new ArrayList<ConfigFileText>();
+      for (var checksum : checksums.entrySet()) {
+        var name = checksum.getKey();
         var digest = Sha256.newDigest();
         try (var content = open(archive, zip, name)) {
           var out = new DigestOutputStream(OutputStream.nullOutputStream(), digest);
@@ -164,44 +164,44 @@ public final class StateArchive {
             var bytes = content.readAllBytes();
             out.write(bytes);
             sources.add(
-                new SourceText(
+                new ConfigFileText(
                     name.substring(CONFIGURATION.length()),
                     new String(bytes, StandardCharsets.UTF_8)));
           } else {
             content.transferTo(out);
           }
         }
-        if (!HexFormat.of().formatHex(digest.digest()).equals(sum.getValue())) {
+        if (!HexFormat.of().formatHex(digest.digest()).equals(checksum.getValue())) {
           throw new IOException(
               "checksum mismatch for %s in %s; use another archive".formatted(name, archive));
         }
       }
-      return new Checked(
-          archive, read(archive, sources), List.copyOf(sources), List.copyOf(sums.keySet()));
+      return new VerifiedArchive(
+          archive, read(archive, sources), List.copyOf(sources), List.copyOf(checksums.keySet()));
     } catch (ZipException e) {
       throw new IOException(
           "%s is not a state archive: %s".formatted(archive, e.getMessage()), e);
     }
   }
 
-  private static Map<String, String> sums(Path archive, ZipFile zip) throws IOException {
-    var sums = new LinkedHashMap<String, String>();
+  private static Map<String, String> checksums(Path archive, ZipFile zip) throws IOException {
+    var checksums = new LinkedHashMap<String, String>();
     try (var lines =
         new BufferedReader(
-            new InputStreamReader(open(archive, zip, SUMS), StandardCharsets.UTF_8))) {
+            new InputStreamReader(open(archive, zip, CHECKSUMS), StandardCharsets.UTF_8))) {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
         var parts = line.split("  ", 2);
-        if (parts.length != 2 || !isOurs(parts[1])) {
+        if (parts.length != 2 || !isValidEntryName(parts[1])) {
           throw new IOException("%s contains the unexpected entry '%s'".formatted(archive, line));
         }
-        sums.put(parts[1], parts[0]);
+        checksums.put(parts[1], parts[0]);
       }
     }
-    return sums;
+    return checksums;
   }
 
   /// Rejects names that would escape the target directories.
-  private static boolean isOurs(String name) {
+  private static boolean isValidEntryName(String name) {
     return name.equals(STATE)
         || (name.matches(RECORD + "[^/]+") && !name.endsWith("/.."))
         || name.matches(CONFIGURATION + "(conf\\.d/)?[^/]+\\.yaml");
@@ -216,14 +216,14 @@ public final class StateArchive {
     return zip.getInputStream(entry);
   }
 
-  private static Configuration read(Path archive, List<SourceText> sources) throws IOException {
+  private static Configuration read(Path archive, List<ConfigFileText> sources) throws IOException {
     var ordered = new ArrayList<>(sources);
     ordered.sort((a, b) -> Boolean.compare(a.file().contains("/"), b.file().contains("/")));
     return switch (new ConfigurationReader().read(ordered)) {
-      case ReadResult.Valid(var configuration) -> configuration;
-      case ReadResult.Refused(var mistakes) ->
+      case ConfigParseResult.Valid(var configuration) -> configuration;
+      case ConfigParseResult.Invalid(var errors) ->
           throw new IOException(
-              "the configuration in %s cannot be used: %s".formatted(archive, mistakes.getFirst()));
+              "the configuration in %s cannot be used: %s".formatted(archive, errors.getFirst()));
     };
   }
 
@@ -234,7 +234,7 @@ public final class StateArchive {
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateException if an agent or a server runs on the state
   /// @throws IOException if a file cannot be read or written
-  public static Summary restore(Checked checked, Path main, Secrets secrets, Instant now)
+  public static Summary restore(VerifiedArchive checked, Path main, SecretReader secrets, Instant now)
       throws IOException {
     var configuration = checked.configuration();
     var suffix = ".replaced-" + STAMP.format(now);
@@ -246,9 +246,9 @@ public final class StateArchive {
         bytes += extract(checked.archive(), zip, STATE, copy);
       } else {
         Files.createDirectories(configuration.state());
-        Database.open(copy).close(); // nothing was remembered then
+        StateDatabase.open(copy).close(); // nothing was remembered then
       }
-      putBack(configuration.statePlace(secrets), copy, suffix, aside);
+      restoreDatabase(configuration.stateLocation(secrets), copy, suffix, aside);
       for (var file : Agent.locationOf(configuration).files()) {
         putAside(file, suffix, aside);
       }
@@ -273,11 +273,11 @@ public final class StateArchive {
     return new Summary(checked.archive(), checked.entries().size(), bytes, List.copyOf(aside));
   }
 
-  private static void putBack(StateLocation state, Path copy, String suffix, List<Path> aside)
+  private static void restoreDatabase(StateLocation state, Path copy, String suffix, List<Path> aside)
       throws IOException {
     var old = copy.resolveSibling(STATE + suffix);
     try {
-      if (Database.restore(state, copy, old)) {
+      if (StateDatabase.restore(state, copy, old)) {
         aside.add(old);
       }
     } finally {

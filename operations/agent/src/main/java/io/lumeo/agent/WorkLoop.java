@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.Heartbeat;
+import io.lumeo.agent.process.WatchdogHeartbeat;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -12,17 +12,17 @@ import java.util.function.BooleanSupplier;
 /// reported and the loop continues, or the host would silently go unmanaged.
 final class WorkLoop implements Runnable {
   /// The pause after a failed round.
-  private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
+  private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
   /// The longest wait, since the clock may be set and new volumes may appear.
-  private static final Duration LONGEST_WAIT = Duration.ofMinutes(5);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   private final TimeSource time;
   private final TimeSource.Wakeup wakeup;
   private final Round round;
   private final BooleanSupplier stopping;
   private final Listener listener;
-  private final Heartbeat heartbeat;
+  private final WatchdogHeartbeat heartbeat;
 
   /// Notified of how a round ended.
   interface Listener {
@@ -46,7 +46,7 @@ final class WorkLoop implements Runnable {
     this.round = round;
     this.stopping = stopping;
     this.listener = listener;
-    this.heartbeat = new Heartbeat(time, timeout);
+    this.heartbeat = new WatchdogHeartbeat(time, timeout);
   }
 
   /// Ends the wait that is under way.
@@ -94,13 +94,13 @@ final class WorkLoop implements Runnable {
     } catch (Throwable e) {
       // Errors too: the next round may have enough memory.
       listener.failed(e);
-      return time.instant().plus(AFTER_FAILURE);
+      return time.instant().plus(RETRY_DELAY);
     }
   }
 
   /// An idle round returns a time too distant for a duration.
   private Instant atLatest(Instant next) {
-    var latest = time.instant().plus(LONGEST_WAIT);
+    var latest = time.instant().plus(MAX_WAIT);
     return next.isAfter(latest) ? latest : next;
   }
 }

@@ -1,24 +1,24 @@
 package io.lumeo.agent;
 
-import static io.lumeo.agent.Workplace.GIB;
+import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.change.Author;
-import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.process.AgentProcess;
-import io.lumeo.agent.process.Supervisor;
+import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
 import io.lumeo.storage.Inventory;
@@ -52,16 +52,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// The whole process, with hosts in memory and time that the test moves.
 class AgentTest {
   @TempDir Path directory;
-  private final ManualTime time = new ManualTime(Workplace.START);
+  private final ManualTime time = new ManualTime(AgentFixture.START);
   private final Map<String, MemorySystem> systems = new ConcurrentHashMap<>();
-  private final Watching watching = new Watching();
+  private final RecordingMonitoring watching = new RecordingMonitoring();
   private Path file;
   private String home;
   private Agent agent;
   private Thread running;
 
   /// A monitoring that remembers what it was shown.
-  private static final class Watching implements Monitoring {
+  private static final class RecordingMonitoring implements MonitoringListener {
     final List<PollResult> looks = new CopyOnWriteArrayList<>();
     final List<Instant> broke = new CopyOnWriteArrayList<>();
     final List<Instant> performed = new CopyOnWriteArrayList<>();
@@ -71,12 +71,12 @@ class AgentTest {
     volatile long rate;
 
     @Override
-    public void look(PollResult look) {
+    public void onPoll(PollResult look) {
       looks.add(look);
     }
 
     @Override
-    public List<PeriodicJob> duties() {
+    public List<PeriodicJob> jobs() {
       return List.of(
           new PeriodicJob() {
             @Override
@@ -128,7 +128,7 @@ class AgentTest {
 
     boolean hasSeen(String host) {
       return looks.stream()
-          .anyMatch(look -> look instanceof PollResult.Seen && look.host().name().equals(host));
+          .anyMatch(look -> look instanceof PollResult.Success && look.host().name().equals(host));
     }
   }
 
@@ -146,7 +146,7 @@ class AgentTest {
   }
 
   private StateLocation place() throws IOException {
-    return Workplace.read(Files.readString(file)).statePlace(parts().secrets());
+    return AgentFixture.read(Files.readString(file)).stateLocation(parts().secrets());
   }
 
   private void write(String host, String more) throws IOException {
@@ -191,17 +191,17 @@ class AgentTest {
         });
   }
 
-  private Agent.Parts parts() {
-    return new Agent.Parts(
+  private Agent.Dependencies parts() {
+    return new Agent.Dependencies(
         time,
         new Random(1),
         (settings, _) ->
-            new HostSetup(
+            new ManagedHost(
                 settings,
                 (StorageSystem) system(settings.name()),
                 ScriptedCommands.answering(_ -> ScriptedCommands.success(""))),
         _ -> watching,
-        new Secrets(AgentTest::secret));
+        new SecretReader(AgentTest::secret));
   }
 
   private static Optional<String> secret(String name) {
@@ -209,10 +209,10 @@ class AgentTest {
   }
 
   private void start() throws IOException {
-    start(Supervisor.none());
+    start(SystemdNotifier.none());
   }
 
-  private void start(Supervisor supervisor) throws IOException {
+  private void start(SystemdNotifier supervisor) throws IOException {
     agent = Agent.open(file, parts());
     running =
         Thread.ofVirtual()
@@ -244,42 +244,42 @@ class AgentTest {
   }
 
   @Test
-  void itLooksAtItsHostsAndMakesWhatIsDue() throws Exception {
+  void pollsHostsAndRunsDueTasks() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one") && !watching.performed.isEmpty());
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(2));
-          return agent.state().runs().firstSeen(Task.snapshot("nightly"), "one").isPresent();
+          return agent.state().runs().firstSeen(RecurringTask.snapshot("nightly"), "one").isPresent();
         });
     var began = time.instant();
     await()
         .until(() -> {
           time.pass(Duration.ofMinutes(30));
-          return agent.state().runs().lastSuccess(Task.snapshot("nightly"), "one").isPresent();
+          return agent.state().runs().lastSuccess(RecurringTask.snapshot("nightly"), "one").isPresent();
         });
 
     assertThat(time.instant()).isAfter(began);
     assertThat(system("one").contents().snapshotsOf(home)).hasSize(1);
     await().until(() -> shown().snapshotsOf(home).size() == 1); // though time stands still
     await().until(() -> watching.performed.size() > 1);
-    assertThat(watching.looks).allMatch(PollResult.Seen.class::isInstance);
+    assertThat(watching.looks).allMatch(PollResult.Success.class::isInstance);
     assertThat(records("agent.start")).hasSize(1);
   }
 
   private Inventory shown() {
-    return ((PollResult.Seen) watching.looks.getLast()).inventory();
+    return ((PollResult.Success) watching.looks.getLast()).inventory();
   }
 
   @Test
-  void whoeverChangesAHostSeesItAtOnceAndAnUnchangedHostIsNotAsked() throws Exception {
+  void refreshPollsOnlyChangedHosts() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one"));
     var before = shown();
     agent.refresh("one");
     assertThat(shown()).isSameAs(before);
 
-    var author = Author.byHand("uid:0", "anna", "local");
+    var author = ChangeAuthor.manual("uid:0", "anna", "local");
     agent.state().changes().change(system("one"), author, new Change.Rename(home, "house"));
     agent.refresh("one");
 
@@ -301,7 +301,7 @@ class AgentTest {
         .isEqualTo(12 * GIB);
     assertThat(watching.looks)
         .anySatisfy(look ->
-            assertThat(((PollResult.Seen) look).usage())
+            assertThat(((PollResult.Success) look).usage())
                 .anyMatch(sample -> sample.data() != null && sample.data().usedBytes() == 9 * GIB));
   }
 
@@ -309,10 +309,10 @@ class AgentTest {
   void aHostThatDoesNotAnswerIsShownAsThatAndLookedAtAgain() throws Exception {
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     start();
-    await().until(() -> watching.looks.stream().anyMatch(PollResult.Missed.class::isInstance));
-    assertThat(((PollResult.Missed) watching.looks.getFirst()).reason())
+    await().until(() -> watching.looks.stream().anyMatch(PollResult.Failure.class::isInstance));
+    assertThat(((PollResult.Failure) watching.looks.getFirst()).reason())
         .contains("one does not answer");
-    assertThat(((PollResult.Missed) watching.looks.getFirst()).last()).isNull();
+    assertThat(((PollResult.Failure) watching.looks.getFirst()).last()).isNull();
 
     system("one").reliable();
     await()
@@ -326,7 +326,7 @@ class AgentTest {
   void aDriverThatBreaksEndsNoLane() throws Exception {
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.ANSWERS_GARBAGE));
     start();
-    await().until(() -> watching.looks.stream().anyMatch(PollResult.Missed.class::isInstance));
+    await().until(() -> watching.looks.stream().anyMatch(PollResult.Failure.class::isInstance));
     time.pass(Duration.ofMinutes(1));
     system("one").reliable();
     await()
@@ -385,11 +385,11 @@ class AgentTest {
   }
 
   @Test
-  void aConfigurationThatIsNotRightIsRefusedWithAllItsMistakes() throws Exception {
+  void invalidConfigurationListsAllErrors() throws Exception {
     Files.writeString(file, "state: /x\nhosts: 7\nnonsense: 1\n");
 
     assertThatThrownBy(() -> Agent.open(file, parts()))
-        .isInstanceOf(AgentRefused.class)
+        .isInstanceOf(AgentStartupException.class)
         .hasMessageContaining("lumeo.yaml:2:")
         .hasMessageContaining("lumeo.yaml:3:");
   }
@@ -408,7 +408,7 @@ class AgentTest {
   }
 
   @Test
-  void whatAnAgentBeforeItLeftIsSettledBeforeAnythingElse() throws Exception {
+  void recoveryRunsFirst() throws Exception {
     var raw = system("one").thickVolume("vg0", "raw", GIB);
     var plan =
         system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.FileSystemResize.GROW));
@@ -424,7 +424,7 @@ class AgentTest {
   }
 
   @Test
-  void aDutyThatFailsIsTriedAgainAndTold() throws Exception {
+  void failedJobIsRetriedAndReported() throws Exception {
     watching.failing = true;
     start();
     await()
@@ -458,7 +458,7 @@ class AgentTest {
   void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
     var told = ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
     var environment = Map.of("NOTIFY_SOCKET", "/run/here", "WATCHDOG_USEC", "60000000");
-    var supervisor = Supervisor.of(name -> Optional.ofNullable(environment.get(name)), told);
+    var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), told);
     watching.hanging = new CountDownLatch(1);
     start(supervisor);
     for (var minutes = 0; minutes <= 60; minutes += 5) {
@@ -514,12 +514,12 @@ class AgentTest {
   }
 
   @Test
-  void thatASnapshotCannotBeRecordedIsTroubleHoweverWellTheHostIsWatched() throws Exception {
+  void snapshotAuditFailureIsNotClearedByPolls() throws Exception {
     start();
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(2));
-          return agent.state().runs().firstSeen(Task.snapshot("nightly"), "one").isPresent();
+          return agent.state().runs().firstSeen(RecurringTask.snapshot("nightly"), "one").isPresent();
         });
     fill("ledger_open");
     await()
@@ -573,7 +573,7 @@ class AgentTest {
           time.pass(Duration.ofSeconds(2));
           return watching.looks.size() > 5;
         });
-    assertThat(Duration.between(Workplace.START, time.instant()).toMinutes()).isLessThan(30);
+    assertThat(Duration.between(AgentFixture.START, time.instant()).toMinutes()).isLessThan(30);
   }
 
   @Test
@@ -606,8 +606,8 @@ class AgentTest {
     agent
         .state()
         .recorder()
-        .note(
-            Intent.scheduled("agent", "test", "one", "x"),
+        .recordEvent(
+            AuditIntent.scheduled("agent", "test", "one", "x"),
             AuditResult.DONE,
             "secret of HOOK, secret of KEY, secret of PASSWORD, secret of TOKEN");
 
@@ -619,9 +619,9 @@ class AgentTest {
     start();
     await().until(() -> watching.hasSeen("one"));
     var views = new ArrayList<Problem>();
-    try (var database = Database.openToRead(place())) {
+    try (var database = StateDatabase.openReadOnly(place())) {
       views.addAll(ProblemStore.view(database).of("one"));
-      assertThat(RunHistory.view(database).underWay("one")).isEmpty();
+      assertThat(RunHistory.view(database).inProgress("one")).isEmpty();
     }
     assertThat(views).isEmpty();
   }
@@ -631,7 +631,7 @@ class AgentTest {
     var ended = new CopyOnWriteArrayList<Exception>();
     var heard = new ConcurrentHashMap<String, Runnable>();
     var told = ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
-    var supervisor = Supervisor.of(name -> Optional.of("/run/" + name), told);
+    var supervisor = SystemdNotifier.of(name -> Optional.of("/run/" + name), told);
     var process =
         Thread.ofPlatform()
             .start(() -> {
@@ -652,7 +652,7 @@ class AgentTest {
         .singleElement()
         .hasToString("systemd-notify --ready '--status=managing 1 hosts'");
     assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);
-    try (var database = Database.openToRead(place())) {
+    try (var database = StateDatabase.openReadOnly(place())) {
       assertThat(AuditIndex.view(database).find(AuditQuery.latest(1)).getFirst().entry().verb())
           .isEqualTo("agent.stop");
     }

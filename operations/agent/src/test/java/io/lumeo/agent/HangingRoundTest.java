@@ -9,7 +9,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// An agent that is stopped or reloaded while a command hangs aborts only that command.
 class HangingRoundTest {
   @TempDir Path directory;
-  private final ManualTime time = new ManualTime(Workplace.START);
+  private final ManualTime time = new ManualTime(AgentFixture.START);
   private final SimulatedHost host = new SimulatedHost();
   private final CountDownLatch hangs = new CountDownLatch(1);
 
@@ -85,7 +85,7 @@ class HangingRoundTest {
       agent =
           Agent.open(
               directory.resolve("lumeo.yaml"),
-              new Agent.Parts(
+              new Agent.Dependencies(
                   time,
                   new Random(1),
                   (settings, state) ->
@@ -96,8 +96,8 @@ class HangingRoundTest {
                           state,
                           time,
                           new Random(2)),
-                  _ -> new Caretaker.Unwatched(),
-                  new Secrets(_ -> Optional.empty())));
+                  _ -> new HostWorkerHarness.NoOpMonitoring(),
+                  new SecretReader(_ -> Optional.empty())));
       agent.grace(Duration.ofMillis(1));
       thread =
           Thread.ofVirtual()
@@ -174,7 +174,7 @@ class HangingRoundTest {
   }
 
   @Test
-  void aHostWhoseSettingsChangeIsLookedAfterAnew() throws Exception {
+  void hostIsReopenedWhenItsSettingsChange() throws Exception {
     try (var running = new Running()) {
       running.untilItHangs();
       write("3m");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.policies.SnapshotFacts;
-import io.lumeo.state.Database;
+import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InstallationsTest {
   @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
-  private final List<Workplace> places = new ArrayList<>();
+  private final List<AgentFixture> places = new ArrayList<>();
 
   @AfterEach
   void close() throws IOException {
@@ -34,13 +34,13 @@ class InstallationsTest {
   }
 
   private final class Site {
-    private final Workplace place;
-    private final Installation installation;
-    private final Caretaker agent;
+    private final AgentFixture place;
+    private final InstallationId installation;
+    private final HostWorkerHarness agent;
 
     Site(String name, int kept) throws IOException {
       var own = Files.createDirectories(directory.resolve(name));
-      place = new Workplace(own);
+      place = new AgentFixture(own);
       places.add(place);
       place.configure(
           """
@@ -53,8 +53,8 @@ class InstallationsTest {
                 last: %d
           """
               .formatted(kept));
-      installation = Installation.open(place.state().database(), new Random(name.hashCode()));
-      agent = new Caretaker(place, host, own, new Random(name.hashCode()), installation);
+      installation = InstallationId.open(place.state().database(), new Random(name.hashCode()));
+      agent = new HostWorkerHarness(place, host, own, new Random(name.hashCode()), installation);
     }
 
     void hourPasses() throws IOException, InterruptedException {
@@ -65,7 +65,7 @@ class InstallationsTest {
     /// Whose each snapshot on the host is, as this installation sees it.
     List<String> owners() throws Exception {
       return VolumeSelection.snapshots(agent.setup.system().inventory(), Set.of()).stream()
-          .map(SnapshotFacts::owner)
+          .map(RetentionCandidate::owner)
           .toList();
     }
   }
@@ -108,15 +108,15 @@ class InstallationsTest {
 
   @Test
   void aStateKeepsItsInstallation() throws IOException {
-    Installation first;
+    InstallationId first;
     var copy = directory.resolve("backup.db");
-    try (var database = Database.open(directory.resolve("state.db"))) {
-      first = Installation.open(database, new Random(1));
-      assertThat(Installation.open(database, new Random(2))).isEqualTo(first);
+    try (var database = StateDatabase.open(directory.resolve("state.db"))) {
+      first = InstallationId.open(database, new Random(1));
+      assertThat(InstallationId.open(database, new Random(2))).isEqualTo(first);
       database.copyTo(copy);
     }
-    try (var restored = Database.open(copy)) {
-      assertThat(Installation.in(restored)).contains(first);
+    try (var restored = StateDatabase.open(copy)) {
+      assertThat(InstallationId.in(restored)).contains(first);
     }
   }
 }

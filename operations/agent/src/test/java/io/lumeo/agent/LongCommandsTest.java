@@ -44,9 +44,9 @@ class LongCommandsTest {
       """;
 
   @TempDir Path directory;
-  private Workplace place;
+  private AgentFixture place;
   private final SimulatedHost host = new SimulatedHost();
-  private Caretaker agent;
+  private HostWorkerHarness agent;
 
   /// The program that takes long, and what happens meanwhile.
   private String program = "";
@@ -74,11 +74,11 @@ class LongCommandsTest {
 
   @BeforeEach
   void open() throws IOException, InterruptedException {
-    place = new Workplace(directory);
+    place = new AgentFixture(directory);
     place.configure(RULES);
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "/home");
-    agent = new Caretaker(place, new Slow(), directory, new Random(1));
+    agent = new HostWorkerHarness(place, new Slow(), directory, new Random(1));
     assertThat(agent.round()).isEmpty();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
@@ -97,7 +97,7 @@ class LongCommandsTest {
         _ -> {
           host.fill("pool", "85.00");
           try {
-            agent.work.watch();
+            agent.work.monitor();
           } catch (IOException e) {
             throw new AssertionError(e);
           }
@@ -128,7 +128,7 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(10));
 
-    assertThat(place.runs().last(Task.trim("often"), "host").orElseThrow().succeeded()).isFalse();
+    assertThat(place.runs().last(RecurringTask.trim("often"), "host").orElseThrow().succeeded()).isFalse();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
     assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);

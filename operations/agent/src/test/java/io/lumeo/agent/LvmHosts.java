@@ -13,12 +13,12 @@ import java.util.random.RandomGenerator;
 
 /// Hosts with the real LVM driver, wired as the command line wires them.
 public final class LvmHosts {
-  public static final Optional<BlockDevices> DEVICES =
-      Optional.of(new BlockDevices(VolumeDeviceReader.COMMAND, VolumeDeviceReader::read));
+  public static final Optional<BlockDeviceMapping> DEVICES =
+      Optional.of(new BlockDeviceMapping(VolumeDeviceReader.COMMAND, VolumeDeviceReader::read));
 
   private LvmHosts() {}
 
-  static HostSetup setup(
+  static ManagedHost setup(
       HostSettings settings,
       CommandRunner commands,
       Duration deadline,
@@ -28,6 +28,6 @@ public final class LvmHosts {
     var instrumented = new InstrumentedCommands(commands, deadline, time);
     var rules = LvmDriverConfig.forStateDirectory(state);
     var system = new LvmSystem(settings.name(), instrumented, state, rules, time, random);
-    return new HostSetup(settings, system, instrumented, false, DEVICES);
+    return new ManagedHost(settings, system, instrumented, false, DEVICES);
   }
 }

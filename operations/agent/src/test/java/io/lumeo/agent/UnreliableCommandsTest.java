@@ -90,23 +90,23 @@ class UnreliableCommandsTest {
       """;
 
   /// One host and the agents that look after it one after the other.
-  private static final class Story implements AutoCloseable {
+  private static final class Simulation implements AutoCloseable {
     private final Path directory;
-    private final Workplace place;
+    private final AgentFixture place;
     private final SimulatedHost host = new SimulatedHost();
     private final List<List<String>> unrecorded = new ArrayList<>();
     private final Random random;
-    private Caretaker agent;
+    private HostWorkerHarness agent;
     private int kills;
 
-    Story(Random random) throws IOException {
+    Simulation(Random random) throws IOException {
       this.random = random;
       var memory = Path.of("/dev/shm");
       directory =
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new Workplace(directory);
+      place = new AgentFixture(directory);
       place.configure(RULES);
       host.thick("data", 50).with("ext4", "/srv");
       host.thick("archive", 50).with("xfs", "/archive");
@@ -124,8 +124,8 @@ class UnreliableCommandsTest {
       agent = agent();
     }
 
-    private Caretaker agent() {
-      return new Caretaker(place, host, directory, random);
+    private HostWorkerHarness agent() {
+      return new HostWorkerHarness(place, host, directory, random);
     }
 
     /// One who is killed is followed by another.
@@ -154,7 +154,7 @@ class UnreliableCommandsTest {
   /// A host for each seed, and fifty times something befalls a command on each.
   @SeededTest(seeds = 1, nightly = 20)
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
-    try (var story = new Story(random)) {
+    try (var story = new Simulation(random)) {
       story.round();
       var problems = List.of(SimulatedHost.InjectedFault.values());
       for (var run = 0; run < RUNS; run++) {
@@ -185,7 +185,7 @@ class UnreliableCommandsTest {
   }
 
   /// Somebody is told, or the growth is open in the record, which the next agent looks at first.
-  private static void checkHalfGrown(Story story) {
+  private static void checkHalfGrown(Simulation story) {
     if (story.host.isHalfGrown()) {
       assertThat(
               !story.place.recorder().open("host").isEmpty()
@@ -194,7 +194,7 @@ class UnreliableCommandsTest {
     }
   }
 
-  private static void checkRecord(Story story) throws IOException {
+  private static void checkRecord(Simulation story) throws IOException {
     var records = story.place.records();
     var unended = new HashSet<>(hashes(records, true));
     unended.removeAll(hashes(records, false));
@@ -218,8 +218,8 @@ class UnreliableCommandsTest {
 
   /// Each hour has its run, or was skipped and counted; the last ones have made their snapshots,
   /// for which no lock can have been left.
-  private static void checkRuns(Story story, String policy) {
-    var hourly = Task.snapshot(policy);
+  private static void checkRuns(Simulation story, String policy) {
+    var hourly = RecurringTask.snapshot(policy);
     var runs = story.place.runs();
     var first = runs.firstSeen(hourly, "host").orElseThrow();
     var hours =
@@ -228,7 +228,7 @@ class UnreliableCommandsTest {
             story.place.time.instant().truncatedTo(ChronoUnit.HOURS));
     assertThat(runs.latest(hourly, "host", 100).size() + runs.skipped(hourly, "host"))
         .isEqualTo(hours);
-    assertThat(runs.underWay("host")).isEmpty();
+    assertThat(runs.inProgress("host")).isEmpty();
     assertThat(runs.last(hourly, "host").orElseThrow())
         .satisfies(run -> assertThat(run.succeeded()).as(run.toString()).isTrue());
   }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
@@ -58,7 +58,7 @@ public record Alert(
     firings = List.copyOf(firings);
   }
 
-  static Alert unseen(String rule, SortedMap<String, String> labels, Instant now) {
+  static Alert initial(String rule, SortedMap<String, String> labels, Instant now) {
     var code =
         ProblemCode.alerts().stream()
             .filter(it -> it.ruleName().equals(rule))
@@ -138,7 +138,7 @@ public record Alert(
   }
 
   /// Returns a copy updated with a new observation.
-  Alert seen(Observation reading) {
+  Alert withObservation(MetricSample reading) {
     return new Alert(
         rule,
         problem.withSubject(object(), reading.subject()).withDetail(reading.because()),
@@ -152,7 +152,7 @@ public record Alert(
         announced);
   }
 
-  Alert advised(String newTerm, List<Remedy> remedies) {
+  Alert withRemedies(String newTerm, List<Remedy> remedies) {
     return JsonRecordMapper.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
   }
 
@@ -164,8 +164,8 @@ public record Alert(
     return JsonRecordMapper.with(this, "problem", problem.withSeverity(severity));
   }
 
-  Alert told(@Nullable Announcement what) {
-    return with(level, risingSince, fallingSince, changedAt, firings, what);
+  Alert withAnnouncement(@Nullable Announcement announcement) {
+    return with(level, risingSince, fallingSince, changedAt, firings, announcement);
   }
 
   /// Returns a copy at a confirmed level.
@@ -184,7 +184,7 @@ public record Alert(
       @Nullable Instant falling,
       Instant changed,
       List<Instant> recent,
-      @Nullable Announcement what) {
-    return new Alert(rule, problem, term, value, step, rising, falling, changed, recent, what);
+      @Nullable Announcement announcement) {
+    return new Alert(rule, problem, term, value, step, rising, falling, changed, recent, announcement);
   }
 }

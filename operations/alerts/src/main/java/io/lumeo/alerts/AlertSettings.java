@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /// @param groupFor the minimum interval between messages, at least 0; critical alerts do not wait
 /// @param shells the shell of each host by name; other hosts use the local shell
 public record AlertSettings(
-    List<Rule> rules,
+    List<AlertRule> rules,
     List<Silence> silences,
     Routes routes,
     Duration repeatAfter,
@@ -22,7 +22,7 @@ public record AlertSettings(
 
   /// For hosts whose tools are run on this machine.
   public AlertSettings(
-      List<Rule> rules,
+      List<AlertRule> rules,
       List<Silence> silences,
       Routes routes,
       Duration repeatAfter,
@@ -63,11 +63,11 @@ public record AlertSettings(
   /// All rules with their defaults, no silences; repeated every four hours, grouped by the minute.
   public static AlertSettings defaults() {
     return new AlertSettings(
-        Rules.defaults(), List.of(), Routes.NONE, Duration.ofHours(4), Duration.ofMinutes(1));
+        BuiltInAlertRules.defaults(), List.of(), Routes.NONE, Duration.ofHours(4), Duration.ofMinutes(1));
   }
 
   /// Returns a copy with the given rules.
-  public AlertSettings withRules(List<Rule> others) {
+  public AlertSettings withRules(List<AlertRule> others) {
     return new AlertSettings(others, silences, routes, repeatAfter, groupFor, shells);
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.alerts;
 import io.lumeo.alerts.channel.AlertJson;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -52,31 +52,31 @@ public final class AlertStore {
             receiver TEXT PRIMARY KEY);
           """);
 
-  private final Database database;
+  private final StateDatabase database;
 
-  private AlertStore(Database database) {
+  private AlertStore(StateDatabase database) {
     this.database = database;
   }
 
   /// The store in a state file that is open for writing.
-  static AlertStore open(Database database) throws StateException {
+  static AlertStore open(StateDatabase database) throws StateException {
     database.migrate("alerts", SCRIPTS);
     return new AlertStore(database);
   }
 
   /// Opens the store in a possibly read-only state file that another process may be writing.
-  public static AlertStore view(Database database) {
+  public static AlertStore view(StateDatabase database) {
     return new AlertStore(database);
   }
 
   /// The firing, unsilenced alerts, most severe first.
-  public List<Notice> standing(AlertSettings settings, Instant now) {
-    return Evaluator.standing(state(), withSilences(settings), now);
+  public List<AlertNotification> firing(AlertSettings settings, Instant now) {
+    return AlertEvaluator.firing(state(), withSilences(settings), now);
   }
 
   /// The status of everything, by the alerts that fire.
-  public StatusBoard statuses(AlertSettings settings, Instant now) {
-    return new StatusBoard(settings.rules(), Evaluator.known(state(), settings, now));
+  public HealthOverview statuses(AlertSettings settings, Instant now) {
+    return new HealthOverview(settings.rules(), AlertEvaluator.known(state(), settings, now));
   }
 
   /// The settings with the stored silences added.
@@ -88,28 +88,28 @@ public final class AlertStore {
   ///
   /// @param receiver the channel or ping target
   /// @param attempts the number of delivery attempts so far
-  record Entry(
+  record OutboxEntry(
       long number,
       String receiver,
       String message,
       String body,
       int attempts,
-      Instant made,
+      Instant queuedAt,
       Instant due) {
 
     /// Returns a copy with an updated body.
-    Entry with(String newBody, Instant now) {
-      return new Entry(number, receiver, message, newBody, attempts, now, due);
+    OutboxEntry with(String newBody, Instant now) {
+      return new OutboxEntry(number, receiver, message, newBody, attempts, now, due);
     }
 
     /// After an attempt that failed.
-    Entry delayed(Instant until) {
-      return new Entry(number, receiver, message, body, attempts + 1, made, until);
+    OutboxEntry delayed(Instant until) {
+      return new OutboxEntry(number, receiver, message, body, attempts + 1, queuedAt, until);
     }
   }
 
   /// A delivery before it is in the outbox.
-  record Post(String receiver, String message, String body) {}
+  record OutgoingMessage(String receiver, String message, String body) {}
 
   AlertState state() {
     return database.read(handle -> new AlertState(alerts(handle), messagedAt(handle).orElse(null)));
@@ -120,7 +120,7 @@ public final class AlertStore {
     for (var body :
         handle.select("SELECT body FROM alert ORDER BY fingerprint").mapTo(String.class).list()) {
       try {
-        alerts.add(AlertJson.stored(body, Alert.class));
+        alerts.add(AlertJson.parseStored(body, Alert.class));
       } catch (InvalidJsonException e) {
         // Another version wrote it. If the problem lasts, the next evaluation raises it again.
         LOG.log(Level.WARNING, "dropping an unreadable stored alert: " + e.getMessage());
@@ -138,7 +138,7 @@ public final class AlertStore {
   }
 
   /// Replaces the stored state and outbox.
-  void save(AlertState state, Collection<Entry> outbox) {
+  void save(AlertState state, Collection<OutboxEntry> outbox) {
     database.write(handle -> {
       handle.execute("DELETE FROM alert");
       for (var alert : state.alerts()) {
@@ -161,11 +161,11 @@ public final class AlertStore {
   }
 
   /// Replaces the stored outbox.
-  void save(Collection<Entry> outbox) {
+  void save(Collection<OutboxEntry> outbox) {
     database.write(handle -> replace(handle, outbox));
   }
 
-  private static int replace(Handle handle, Collection<Entry> outbox) {
+  private static int replace(Handle handle, Collection<OutboxEntry> outbox) {
     handle.execute("DELETE FROM alert_outbox");
     for (var entry : outbox) {
       handle.execute(
@@ -175,19 +175,19 @@ public final class AlertStore {
           entry.message(),
           entry.body(),
           entry.attempts(),
-          entry.made().toEpochMilli(),
+          entry.queuedAt().toEpochMilli(),
           entry.due().toEpochMilli());
     }
     return outbox.size();
   }
 
   /// The queued messages, in order.
-  List<Entry> outbox() {
+  List<OutboxEntry> outbox() {
     return database.read(handle ->
         handle
             .select("SELECT * FROM alert_outbox ORDER BY number")
             .map((row, context) ->
-                new Entry(
+                new OutboxEntry(
                     row.getLong("number"),
                     row.getString("receiver"),
                     row.getString("message"),
@@ -199,7 +199,7 @@ public final class AlertStore {
   }
 
   /// Keeps whether the last attempt to reach a receiver failed.
-  void note(String receiver, boolean isFailing) {
+  void recordFailing(String receiver, boolean isFailing) {
     database.write(handle ->
         handle.execute(
             isFailing
@@ -240,7 +240,7 @@ public final class AlertStore {
   }
 
   /// Deletes the silences that ended before `end`.
-  void forgetSilencesBefore(Instant end) {
+  void deleteSilencesBefore(Instant end) {
     database.write(
         handle -> handle.execute("DELETE FROM alert_silence WHERE ends < ?", end.toEpochMilli()));
   }

@@ -22,24 +22,24 @@ import java.util.stream.Stream;
 public record AlertText(String title, String meaning, List<String> next) {
 
   public AlertText {
-    title = Words.oneLine(title);
-    meaning = Words.oneLine(meaning);
-    next = next.stream().map(Words::oneLine).toList();
+    title = AlertTemplates.oneLine(title);
+    meaning = AlertTemplates.oneLine(meaning);
+    next = next.stream().map(AlertTemplates::oneLine).toList();
   }
 
   /// @param shell of the alert's host
   /// @param now the start of a forecast
-  static AlertText of(Rule rule, Alert alert, HostShell shell, Instant now) {
+  static AlertText of(AlertRule rule, Alert alert, HostShell shell, Instant now) {
     var problem = displayed(rule, alert, shell);
     return new AlertText(
         MessageCatalog.title(rule.code(), problem.arguments()),
-        rule.meaning() + date(rule, alert, now) + why(problem),
+        rule.meaning() + date(rule, alert, now) + reasonSentence(problem),
         problem.remedies().stream().map(Remedy::line).toList());
   }
 
   /// The alert's problem with all arguments of its title, and with the rule's steps after its own
   /// remedies.
-  static Problem displayed(Rule rule, Alert alert, HostShell shell) {
+  static Problem displayed(AlertRule rule, Alert alert, HostShell shell) {
     var arguments = new HashMap<String, String>();
     arguments.put("term", alert.term().isEmpty() ? "pool" : alert.term());
     arguments.put("group", alert.term().isEmpty() ? "volume group" : alert.term());
@@ -49,7 +49,7 @@ public record AlertText(String title, String meaning, List<String> next) {
       // No forecast is exact to the millisecond.
       arguments.put(
           "value",
-          rule.quantity().text(isOnTimeLeft(rule) ? Math.max(1, alert.value()) : alert.value()));
+          rule.quantity().format(isOnTimeLeft(rule) ? Math.max(1, alert.value()) : alert.value()));
     }
     arguments.keySet().retainAll(MessageCatalog.parameters(rule.code()));
     var steps =
@@ -66,7 +66,7 @@ public record AlertText(String title, String meaning, List<String> next) {
   }
 
   private static String fill(String template, Alert alert, UnaryOperator<String> escape) {
-    return Words.fill(
+    return AlertTemplates.fill(
         withoutMissingGroup(template, alert),
         name -> escape.apply(alert.labels().getOrDefault(name, "")));
   }
@@ -79,27 +79,27 @@ public record AlertText(String title, String meaning, List<String> next) {
   }
 
   /// It has stopped filling; its alert stays for a while to avoid flapping.
-  private static boolean hasStopped(Rule rule, Alert alert) {
+  private static boolean hasStopped(AlertRule rule, Alert alert) {
     return isOnTimeLeft(rule)
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
   }
 
   /// The predicted date, for a rule on the time left: a message may be read much later.
-  private static String date(Rule rule, Alert alert, Instant now) {
+  private static String date(AlertRule rule, Alert alert, Instant now) {
     var isToCome = isOnTimeLeft(rule) && alert.level() >= 0 && !hasStopped(rule, alert);
     return isToCome
         ? " Expected at %s.".formatted(now.plusSeconds((long) alert.value()).truncatedTo(MINUTES))
         : "";
   }
 
-  private static boolean isOnTimeLeft(Rule rule) {
-    return rule.quantity() == Quantity.SECONDS && rule.direction() == Rule.Direction.BELOW;
+  private static boolean isOnTimeLeft(AlertRule rule) {
+    return rule.quantity() == MetricUnit.SECONDS && rule.direction() == AlertRule.Direction.BELOW;
   }
 
   /// The detail as a sentence that follows the meaning; empty if there is no detail.
-  public static String why(Problem problem) {
-    var why = problem.detail();
-    return why.isEmpty() ? "" : " Reason: " + why + (why.endsWith(".") ? "" : ".");
+  public static String reasonSentence(Problem problem) {
+    var reason = problem.detail();
+    return reason.isEmpty() ? "" : " Reason: " + reason + (reason.endsWith(".") ? "" : ".");
   }
 
   /// The text of an alert whose rule no longer exists.

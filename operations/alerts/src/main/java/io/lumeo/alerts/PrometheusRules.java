@@ -18,7 +18,7 @@ public final class PrometheusRules {
   private PrometheusRules() {}
 
   /// The file, as YAML.
-  public static String yaml(List<Rule> rules) {
+  public static String yaml(List<AlertRule> rules) {
     var alerts =
         rules.stream()
             .flatMap(rule -> rule.steps().stream().map(step -> alert(rule, step)))
@@ -29,7 +29,7 @@ public final class PrometheusRules {
         + "\n";
   }
 
-  private static Map<String, Object> alert(Rule rule, Rule.Step step) {
+  private static Map<String, Object> alert(AlertRule rule, AlertRule.Step step) {
     var next = String.join("\n", rule.next().stream().map(remedy -> placed(rule, remedy)).toList());
     var annotations = new LinkedHashMap<String, String>();
     annotations.put("summary", template(rule, rule.plainTitle()));
@@ -53,20 +53,20 @@ public final class PrometheusRules {
   /// Prometheus knows a host by its name in the configuration, which need not be one that ssh
   /// reaches. So a host's own program is not put behind `ssh`, and its comment says where to run
   /// it.
-  private static String placed(Rule rule, Remedy step) {
+  private static String placed(AlertRule rule, Remedy step) {
     var line = step.line();
     boolean isOfHost =
         step.action() == RemedyAction.RUN_PROGRAM && rule.plainTitle().contains("{host}");
     return isOfHost ? line + "; run it on host {host}" : line;
   }
 
-  private static String expression(Rule rule, Rule.Step step) {
-    var comparison = rule.direction() == Rule.Direction.ABOVE ? ">=" : "<";
+  private static String expression(AlertRule rule, AlertRule.Step step) {
+    var comparison = rule.direction() == AlertRule.Direction.ABOVE ? ">=" : "<";
     return "%s %s %s".formatted(rule.measure().expression(), comparison, number(step.threshold()));
   }
 
-  private static String template(Rule rule, String text) {
-    return Words.fill(
+  private static String template(AlertRule rule, String text) {
+    return AlertTemplates.fill(
         text,
         name ->
             name.equals("value") ? rule.quantity().template() : "{{ $labels.%s }}".formatted(name));

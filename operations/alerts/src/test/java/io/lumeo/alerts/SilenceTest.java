@@ -84,7 +84,7 @@ class SilenceTest {
   })
   void aThingIsSilencedByWhatPeopleCallIt(String vg, String pool, String lv, String object) {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", vg, "pool", pool, "lv", lv));
-    var alert = Alert.unseen("LatencyHigh", labels, NOW);
+    var alert = Alert.initial("LatencyHigh", labels, NOW);
     assertThat(silence("object=" + object).covers(alert, Severity.WARNING, NOW)).isTrue();
     assertThat(silence("object!=" + object).covers(alert, Severity.WARNING, NOW)).isFalse();
   }
@@ -123,7 +123,7 @@ class SilenceTest {
   }
 
   private static Alert alert(String host) {
-    return Alert.unseen("PoolDataFull", new TreeMap<>(Map.of("host", host)), NOW);
+    return Alert.initial("PoolDataFull", new TreeMap<>(Map.of("host", host)), NOW);
   }
 
   @ParameterizedTest

@@ -29,7 +29,7 @@ public record AuditEntry(
     String system,
     List<String> targets,
     String decision,
-    List<Executed> executed,
+    List<ExecutedCommand> executed,
     Duration duration,
     SortedMap<String, String> before,
     SortedMap<String, String> after,
@@ -60,7 +60,7 @@ public record AuditEntry(
   }
 
   /// Returns a copy with this storage system name.
-  public AuditEntry onSystem(String name) {
+  public AuditEntry withSystem(String name) {
     return JsonRecordMapper.with(this, "system", name);
   }
 
@@ -70,18 +70,18 @@ public record AuditEntry(
   }
 
   /// Returns a copy with these targets and decision hash.
-  public AuditEntry about(List<String> uuids, String decisionHash) {
+  public AuditEntry withTargets(List<String> uuids, String decisionHash) {
     return JsonRecordMapper.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
   }
 
   /// Returns a copy with the executed commands.
-  public AuditEntry ran(List<Executed> commands, Duration took, Optional<String> backupFile) {
+  public AuditEntry withCommands(List<ExecutedCommand> commands, Duration elapsed, Optional<String> backupFile) {
     return JsonRecordMapper.with(
-        this, Map.of("executed", List.copyOf(commands), "duration", took, "backup", backupFile));
+        this, Map.of("executed", List.copyOf(commands), "duration", elapsed, "backup", backupFile));
   }
 
   /// Returns a copy with the values before and after the change.
-  public AuditEntry changed(SortedMap<String, String> from, SortedMap<String, String> to) {
+  public AuditEntry withChanges(SortedMap<String, String> from, SortedMap<String, String> to) {
     return JsonRecordMapper.with(this, Map.of("before", from, "after", to));
   }
 
@@ -101,7 +101,7 @@ public record AuditEntry(
   }
 
   /// The outcome of this intent.
-  public AuditEntry outcome(AuditResult how, String why) {
-    return of(actor, source, change(), how, why).onSystem(system).about(targets, decision);
+  public AuditEntry outcome(AuditResult outcomeResult, String outcomeReason) {
+    return of(actor, source, change(), outcomeResult, outcomeReason).withSystem(system).withTargets(targets, decision);
   }
 }

@@ -58,7 +58,7 @@ final class AuditFile implements AutoCloseable {
 
   /// Appends a line. On failure the partial write is truncated, so that the next line starts
   /// cleanly.
-  void add(byte[] line) throws IOException {
+  void append(byte[] line) throws IOException {
     var bytes = ByteBuffer.allocate(line.length + 1).put(line).put((byte) '\n').flip();
     try {
       while (bytes.hasRemaining()) {
@@ -79,7 +79,7 @@ final class AuditFile implements AutoCloseable {
   /// Moves the bytes after `offset` to a separate file.
   ///
   /// @return that file
-  Path cutOff(long offset, long sequence) throws IOException {
+  Path moveTail(long offset, long sequence) throws IOException {
     var rest = ByteBuffer.allocate(Math.toIntExact(Math.min(sizeBytes - offset, 16 << 20)));
     while (rest.hasRemaining() && channel.read(rest, offset + rest.position()) >= 0) {
       // read until the buffer is full

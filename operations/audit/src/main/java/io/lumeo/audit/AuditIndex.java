@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class AuditIndex {
   private static final String HAS_TARGET =
       "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
 
-  private final Database database;
+  private final StateDatabase database;
 
   /// The latest known record.
   record Head(long sequence, String hash) {
@@ -49,20 +49,20 @@ public final class AuditIndex {
     static final Head NONE = new Head(0, "0".repeat(64));
   }
 
-  private AuditIndex(Database database) {
+  private AuditIndex(StateDatabase database) {
     this.database = database;
   }
 
   /// The index in a state file that is open for writing.
   ///
   /// @throws StateException if a newer program wrote it
-  static AuditIndex open(Database database) throws StateException {
+  static AuditIndex open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new AuditIndex(database);
   }
 
   /// The index in a state file that may be open for reading only.
-  public static AuditIndex view(Database database) {
+  public static AuditIndex view(StateDatabase database) {
     return new AuditIndex(database);
   }
 
@@ -72,7 +72,7 @@ public final class AuditIndex {
     query.from().ifPresent(from -> conditions.put("time_millis >= ?", from.toEpochMilli()));
     query.until().ifPresent(until -> conditions.put("time_millis < ?", until.toEpochMilli()));
     query.actor().ifPresent(actor -> conditions.put("actor = ?", actor));
-    query.result().ifPresent(result -> conditions.put("result = ?", result.word()));
+    query.result().ifPresent(result -> conditions.put("result = ?", result.label()));
     query.target().ifPresent(target -> conditions.put(HAS_TARGET, target));
     query.before().ifPresent(before -> conditions.put("sequence < ?", before));
     query
@@ -92,7 +92,7 @@ public final class AuditIndex {
                 "SELECT line FROM audit_record" + where + " ORDER BY sequence DESC LIMIT ?",
                 values.toArray())
             .mapTo(String.class)
-            .map(AuditLine::read)
+            .map(AuditLineCodec::read)
             .list());
   }
 
@@ -118,9 +118,9 @@ public final class AuditIndex {
     return database.read(handle -> number(handle, "SELECT min(sequence) FROM audit_record"));
   }
 
-  /// Prunes records older than `before` and all but the latest `most`; never the last one, which
+  /// Prunes records older than `before` and all but the latest `maxRecords`; never the last one, which
   /// the chain continues from.
-  void forget(Instant before, long most) {
+  void prune(Instant before, long maxRecords) {
     database.write(handle -> {
       var last = number(handle, "SELECT max(sequence) FROM audit_record");
       var young =
@@ -128,7 +128,7 @@ public final class AuditIndex {
               handle,
               "SELECT min(sequence) FROM audit_record WHERE time_millis >= ?",
               before.toEpochMilli());
-      var kept = Math.max(young == 0 ? last : young, last - most + 1);
+      var kept = Math.max(young == 0 ? last : young, last - maxRecords + 1);
       handle.execute("DELETE FROM audit_target WHERE sequence < ?", kept);
       return handle.execute("DELETE FROM audit_record WHERE sequence < ?", kept);
     });
@@ -174,14 +174,14 @@ public final class AuditIndex {
   }
 
   private static void insert(Handle handle, String line) {
-    var added = AuditLine.read(line);
+    var added = AuditLineCodec.read(line);
     handle.execute(
         "INSERT INTO audit_record VALUES (?, ?, ?, ?, ?, ?, ?)",
         added.sequence(),
         added.time().toEpochMilli(),
         added.entry().actor(),
         added.entry().verb(),
-        added.entry().result().word(),
+        added.entry().result().label(),
         added.hash(),
         line);
     for (var target : added.entry().targets()) {

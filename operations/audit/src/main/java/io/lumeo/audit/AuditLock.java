@@ -21,13 +21,13 @@ import java.util.concurrent.locks.ReentrantLock;
 /// It is held briefly, so a long wait fails and names the holder: nothing may be done that cannot
 /// be recorded.
 final class AuditLock implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long PROCESS = ProcessHandle.current().pid();
-  private static final Duration BETWEEN_TRIES = Duration.ofMillis(2);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(2);
 
   /// The kernel's lock is per process: it does not exclude threads, and is lost when any of them
   /// closes the file.
-  private static final Map<Path, ReentrantLock> WITHIN_THE_PROCESS = new ConcurrentHashMap<>();
+  private static final Map<Path, ReentrantLock> LOCAL_LOCKS = new ConcurrentHashMap<>();
 
   private final ReentrantLock queue;
   private final FileChannel channel;
@@ -39,11 +39,11 @@ final class AuditLock implements AutoCloseable {
 
   /// Waits for the lock.
   ///
-  /// @param record the current log file
+  /// @param logFile the current log file
   /// @throws IOException if the wait times out or the lock file cannot be opened
-  static AuditLock take(Path record) throws IOException {
-    var file = record.toAbsolutePath().resolveSibling(record.getFileName() + ".lock");
-    var queue = WITHIN_THE_PROCESS.computeIfAbsent(file, _ -> new ReentrantLock(true));
+  static AuditLock acquire(Path logFile) throws IOException {
+    var file = logFile.toAbsolutePath().resolveSibling(logFile.getFileName() + ".lock");
+    var queue = LOCAL_LOCKS.computeIfAbsent(file, _ -> new ReentrantLock(true));
     queue.lock();
     try {
       return new AuditLock(queue, locked(file));
@@ -83,7 +83,7 @@ final class AuditLock implements AutoCloseable {
   }
 
   private static void await(FileChannel channel, Path file) throws IOException {
-    var waiting = new RetryWindow(PATIENCE, BETWEEN_TRIES);
+    var waiting = new RetryWindow(TIMEOUT, RETRY_INTERVAL);
     while (channel.tryLock() == null) {
       if (!waiting.awaitNextAttempt()) {
         if (Thread.currentThread().isInterrupted()) {
@@ -93,7 +93,7 @@ final class AuditLock implements AutoCloseable {
             "process %s has held the audit log lock for %d seconds; check or stop that process"
                 .formatted(
                     Files.readString(file, StandardCharsets.US_ASCII).strip(),
-                    PATIENCE.toSeconds()));
+                    TIMEOUT.toSeconds()));
       }
     }
   }

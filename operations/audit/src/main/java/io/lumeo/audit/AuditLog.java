@@ -1,7 +1,7 @@
 package io.lumeo.audit;
 
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,23 +28,23 @@ import org.jspecify.annotations.Nullable;
 /// them.
 public final class AuditLog implements AutoCloseable {
   private static final int MAX_TEXT = 16 << 10;
-  private static final int ADOPTED_AT_ONCE = 100;
+  private static final int REINDEX_BATCH_SIZE = 100;
 
   /// The changes that may use the reserve: those that delete, trim or extend, or end such a plan.
   /// Over HTTP an extension is a `change`, and a remedy may be any of them.
-  private static final Pattern MAKES_ROOM =
+  private static final Pattern SPACE_FREEING_VERBS =
       Pattern.compile(
           "(.*\\.)?(delete|purge|trim|release|extend|add-devices)|(pool|volume|snapshot)\\.change"
               + "|pool\\.check|(grow|plan|remedy)\\..*");
 
-  private final AuditLocation place;
-  private final Reserve reserve;
+  private final AuditLocation location;
+  private final AuditSpaceReserve reserve;
   private final AuditIndex index;
   private final Optional<AuditAnchor> anchor;
-  private final Database state;
+  private final StateDatabase state;
   private final InstantSource clock;
-  private final Ulids ids;
-  private final Redaction redaction;
+  private final UlidGenerator ids;
+  private final SecretRedactor redaction;
   private final ReentrantLock writing = new ReentrantLock();
 
   private final AuditFile file;
@@ -61,23 +61,23 @@ public final class AuditLog implements AutoCloseable {
   private long first;
 
   private AuditLog(
-      AuditLocation place,
-      Reserve reserve,
-      Database state,
+      AuditLocation location,
+      AuditSpaceReserve reserve,
+      StateDatabase state,
       InstantSource clock,
       RandomGenerator random,
-      Redaction redaction)
+      SecretRedactor redaction)
       throws IOException {
-    this.place = place;
+    this.location = location;
     this.reserve = reserve;
     this.index = AuditIndex.open(state);
-    this.anchor = place.anchor().map(AuditAnchor::new);
+    this.anchor = location.anchor().map(AuditAnchor::new);
     this.state = state;
     this.clock = clock;
-    this.ids = new Ulids(random);
+    this.ids = new UlidGenerator(random);
     this.redaction = redaction;
     this.head = index.head();
-    this.file = new AuditFile(place.file());
+    this.file = new AuditFile(location.file());
   }
 
   /// Opens the log for writing, creating it if needed. Crash damage is repaired and recorded;
@@ -88,14 +88,14 @@ public final class AuditLog implements AutoCloseable {
   /// @param redaction takes secrets out of every text
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditLocation place,
-      Database state,
+      AuditLocation location,
+      StateDatabase state,
       InstantSource clock,
       RandomGenerator random,
-      Redaction redaction)
+      SecretRedactor redaction)
       throws IOException {
-    var reserve = new Reserve(place.file(), place.file().resolveSibling(""));
-    return open(place, reserve, state, clock, random, redaction);
+    var reserve = new AuditSpaceReserve(location.file(), location.file().resolveSibling(""));
+    return open(location, reserve, state, clock, random, redaction);
   }
 
   /// Opens the log when the state database may be on another disk.
@@ -103,16 +103,16 @@ public final class AuditLog implements AutoCloseable {
   /// @param reserve the space reserved on both disks
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditLocation place,
-      Reserve reserve,
-      Database state,
+      AuditLocation location,
+      AuditSpaceReserve reserve,
+      StateDatabase state,
       InstantSource clock,
       RandomGenerator random,
-      Redaction redaction)
+      SecretRedactor redaction)
       throws IOException {
     // Others may be appending: without the lock, a line being written looks torn.
-    try (var _ = AuditLock.take(place.file())) {
-      var log = new AuditLog(place, reserve, state, clock, random, redaction);
+    try (var _ = AuditLock.acquire(location.file())) {
+      var log = new AuditLog(location, reserve, state, clock, random, redaction);
       try {
         log.recover();
         return log;
@@ -124,13 +124,13 @@ public final class AuditLog implements AutoCloseable {
   }
 
   /// The disk space reserved for this log.
-  public Reserve reserve() {
+  public AuditSpaceReserve reserve() {
     return reserve;
   }
 
   /// Whether a change, such as `volume.delete`, is admitted on a full disk.
   public static boolean mayUseReserve(String verb) {
-    return MAKES_ROOM.matcher(verb).matches();
+    return SPACE_FREEING_VERBS.matcher(verb).matches();
   }
 
   /// Ensures that there is space to record a change. [#begin] does so too; this method is for
@@ -186,13 +186,13 @@ public final class AuditLog implements AutoCloseable {
   }
 
   @FunctionalInterface
-  private interface Addition {
-    AuditRecord make() throws IOException;
+  private interface AppendAction {
+    AuditRecord run() throws IOException;
   }
 
-  private static AuditRecord uninterrupted(Addition addition) throws IOException {
+  private static AuditRecord uninterrupted(AppendAction action) throws IOException {
     // Java closes a file when a thread is interrupted in its I/O, so a private thread writes.
-    var adding = new FutureTask<>(addition::make);
+    var adding = new FutureTask<>(action::run);
     Thread.ofVirtual().name("audit").start(adding);
     var isInterrupted = false;
     try {
@@ -221,16 +221,16 @@ public final class AuditLog implements AutoCloseable {
     };
   }
 
-  private AuditRecord underLock(AuditEntry entry, Addition addition) throws IOException {
+  private AuditRecord underLock(AuditEntry entry, AppendAction action) throws IOException {
     writing.lock();
-    try (var _ = AuditLock.take(place.file())) {
+    try (var _ = AuditLock.acquire(location.file())) {
       catchUp();
-      return addition.make();
+      return action.run();
     } catch (IOException e) {
       throw new IOException(
           ("cannot record '%s' in %s: %s; changes are blocked until you free space or"
               + " repair the file")
-              .formatted(entry.verb(), place.file(), e.getMessage()),
+              .formatted(entry.verb(), location.file(), e.getMessage()),
           e);
     } finally {
       writing.unlock();
@@ -272,8 +272,8 @@ public final class AuditLog implements AutoCloseable {
   }
 
   private AuditRecord add(List<AuditEntry> entries) throws IOException {
-    if (file.sizeBytes() >= place.rotateAtBytes()) {
-      file.rotate(AuditSegment.full(place.file(), first));
+    if (file.sizeBytes() >= location.rotateAtBytes()) {
+      file.rotate(AuditSegment.rotatedPath(location.file(), first));
     }
     if (file.sizeBytes() == 0) {
       first = head.sequence() + 1;
@@ -283,26 +283,26 @@ public final class AuditLog implements AutoCloseable {
     for (var entry : entries) {
       var line = line(entry, last);
       lines.add(new String(line, StandardCharsets.UTF_8));
-      last = new AuditIndex.Head(last.sequence() + 1, AuditLine.link(line).orElseThrow().hash());
+      last = new AuditIndex.Head(last.sequence() + 1, AuditLineCodec.link(line).orElseThrow().hash());
     }
-    file.add(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+    file.append(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
     head = last;
     notIndexed.addAll(lines);
     index();
     if (anchor.isPresent()) {
       anchor.get().add(last.sequence(), last.hash()); // covers all earlier records
     }
-    return AuditLine.read(lines.getLast());
+    return AuditLineCodec.read(lines.getLast());
   }
 
   private byte[] line(AuditEntry entry, AuditIndex.Head previous) {
     var sequence = previous.sequence() + 1;
     var time = clock.instant();
     var id = ids.next(time);
-    var line = AuditLine.write(sequence, id, time, entry, previous.hash());
-    return line.length <= AuditLine.MAX_BYTES
+    var line = AuditLineCodec.write(sequence, id, time, entry, previous.hash());
+    return line.length <= AuditLineCodec.MAX_BYTES
         ? line
-        : AuditLine.write(sequence, id, time, shortened(entry, line.length), previous.hash());
+        : AuditLineCodec.write(sequence, id, time, shortened(entry, line.length), previous.hash());
   }
 
   /// Indexes the lines that the state file lacks.
@@ -325,48 +325,48 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @throws IOException if the files cannot be read
   public List<AuditRecord> search(AuditQuery query) throws IOException {
-    return search(place, state, query);
+    return search(location, state, query);
   }
 
   /// Searches the log without opening it for writing.
   ///
   /// @throws IOException if the files cannot be read
-  public static List<AuditRecord> search(AuditLocation place, Database state, AuditQuery query)
+  public static List<AuditRecord> search(AuditLocation location, StateDatabase state, AuditQuery query)
       throws IOException {
     var index = AuditIndex.view(state);
     var found = new ArrayList<>(index.find(query));
     var first = index.first();
     if (found.size() < query.limit() && first > 1) {
-      found.addAll(AuditSearch.find(place, query.limitedTo(query.limit() - found.size()), first));
+      found.addAll(AuditSearch.find(location, query.withLimit(query.limit() - found.size()), first));
     }
     return found;
   }
 
   /// Prunes index entries that are older than `before` or exceed the maximum count. The log and its
   /// verification are unaffected.
-  public void forget(Instant before, long most) {
-    index.forget(before, most);
+  public void pruneIndex(Instant before, long maxRecords) {
+    index.prune(before, maxRecords);
   }
 
   /// Verifies the whole log without blocking writers; what is added meanwhile is valid.
   ///
   /// @throws IOException if the files cannot be read
-  public Verification verify() throws IOException {
-    return verify(place, Optional.of(state));
+  public AuditChainStatus verify() throws IOException {
+    return verify(location, Optional.of(state));
   }
 
   /// Verifies a log without opening it for writing.
   ///
   /// @param state the state database; without it only the chain and the anchor are checked
   /// @throws IOException if the files cannot be read
-  public static Verification verify(AuditLocation place, Optional<Database> state)
+  public static AuditChainStatus verify(AuditLocation location, Optional<StateDatabase> state)
       throws IOException {
-    return AuditCheck.of(place, state);
+    return AuditLogVerifier.verify(location, state);
   }
 
   /// Repairs and records crash damage; anything worse is only recorded.
   private void recover() throws IOException {
-    var found = AuditRecovery.search(place.file(), head, this::adopt);
+    var found = AuditRecovery.scan(location.file(), head, this::reindex);
     first = found.firstOfCurrent();
     var adopted = found.witnessedEnd().sequence() - head.sequence();
     var isDamaged = !found.end().equals(found.witnessedEnd());
@@ -377,10 +377,10 @@ public final class AuditLog implements AutoCloseable {
     index();
     var kept =
         found.tornAt().isPresent()
-            ? Optional.of(file.cutOff(found.tornAt().get(), head.sequence() + 1))
+            ? Optional.of(file.moveTail(found.tornAt().get(), head.sequence() + 1))
             : Optional.<Path>empty();
     if (isDamaged) {
-      note(
+      addRecoveryRecord(
           "audit.damaged",
           AuditResult.FAILED,
           "the audit log does not match the last record in the state database; run %s"
@@ -388,23 +388,23 @@ public final class AuditLog implements AutoCloseable {
     }
     if (kept.isPresent()) {
       var reason = "an unfinished line was moved to " + kept.get().getFileName();
-      note("audit.repaired", AuditResult.DONE, reason);
+      addRecoveryRecord("audit.repaired", AuditResult.DONE, reason);
     }
     if (adopted > 0) {
       var reason = "the last %d records were missing from the state database".formatted(adopted);
-      note("audit.recovered", AuditResult.DONE, reason);
+      addRecoveryRecord("audit.recovered", AuditResult.DONE, reason);
     }
     isUpToDate = true;
   }
 
-  private void adopt(String line) throws IOException {
+  private void reindex(String line) throws IOException {
     notIndexed.add(line);
-    if (notIndexed.size() >= ADOPTED_AT_ONCE) {
+    if (notIndexed.size() >= REINDEX_BATCH_SIZE) {
       index();
     }
   }
 
-  private void note(String verb, AuditResult result, String reason) throws IOException {
+  private void addRecoveryRecord(String verb, AuditResult result, String reason) throws IOException {
     add(AuditEntry.of("agent", "local", verb, result, reason));
   }
 
@@ -418,7 +418,7 @@ public final class AuditLog implements AutoCloseable {
         clean(entry.decision()),
         entry.executed().stream()
             .map(command ->
-                new Executed(
+                new ExecutedCommand(
                     command.argv().stream().map(this::clean).toList(),
                     command.exit(),
                     command.duration()))

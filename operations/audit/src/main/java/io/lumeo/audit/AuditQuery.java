@@ -51,8 +51,8 @@ public record AuditQuery(
   }
 
   /// Returns a copy with this limit.
-  public AuditQuery limitedTo(int most) {
-    return new AuditQuery(from, until, actor, verbs, target, result, before, text, most);
+  public AuditQuery withLimit(int maxRecords) {
+    return new AuditQuery(from, until, actor, verbs, target, result, before, text, maxRecords);
   }
 
   /// Returns a copy with these [#verbs].
@@ -67,12 +67,12 @@ public record AuditQuery(
   }
 
   /// Whether a verb is the wanted one, or begins with it if that ends with a dot.
-  public static boolean isVerb(String verb, String wanted) {
+  public static boolean matchesVerb(String verb, String wanted) {
     return wanted.endsWith(".") ? verb.startsWith(wanted) : verb.equals(wanted);
   }
 
   /// The record of that sequence.
-  public static AuditQuery only(long sequence) {
+  public static AuditQuery bySequence(long sequence) {
     return latest(1).olderThan(sequence + 1);
   }
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// line that no witness knows. Anything else is not from a crash.
 final class AuditRecovery {
   private final Path current;
-  private final Adoption adoption;
+  private final Reindexer reindexer;
 
   private AuditIndex.Head end = AuditIndex.Head.NONE;
   private AuditIndex.Head witnessedEnd;
@@ -21,8 +21,8 @@ final class AuditRecovery {
   private long firstOfCurrent;
 
   /// Receives each line that continues the chain but is not indexed.
-  interface Adoption {
-    void adopt(String line) throws IOException;
+  interface Reindexer {
+    void reindex(String line) throws IOException;
   }
 
   /// The result of a scan.
@@ -31,23 +31,23 @@ final class AuditRecovery {
   /// @param witnessedEnd the end of the chain that continues from the last indexed record
   /// @param tornAt the offset of trailing garbage in the current file
   /// @param firstOfCurrent the number of the current file's first record, or 0 if it has none
-  record Found(
+  record ScanResult(
       AuditIndex.Head end,
       AuditIndex.Head witnessedEnd,
       Optional<Long> tornAt,
       long firstOfCurrent) {}
 
-  private AuditRecovery(Path current, AuditIndex.Head known, Adoption adoption) {
+  private AuditRecovery(Path current, AuditIndex.Head known, Reindexer reindexer) {
     this.current = current;
     this.witnessedEnd = known;
-    this.adoption = adoption;
+    this.reindexer = reindexer;
   }
 
-  static Found search(Path current, AuditIndex.Head known, Adoption adoption) throws IOException {
-    var recovery = new AuditRecovery(current, known, adoption);
+  static ScanResult scan(Path current, AuditIndex.Head known, Reindexer reindexer) throws IOException {
+    var recovery = new AuditRecovery(current, known, reindexer);
     var segments = AuditSegment.all(current);
     for (int i = 0; i < segments.size(); i++) {
-      if (!isKnown(segments, i, known)) {
+      if (!isIndexed(segments, i, known)) {
         recovery.read(segments.get(i), known.sequence());
       }
     }
@@ -55,23 +55,23 @@ final class AuditRecovery {
   }
 
   /// A segment is fully indexed if the next one starts with an indexed record.
-  private static boolean isKnown(List<AuditSegment> segments, int at, AuditIndex.Head known) {
+  private static boolean isIndexed(List<AuditSegment> segments, int at, AuditIndex.Head known) {
     return at + 1 < segments.size()
         && segments.get(at + 1).first().filter(next -> next <= known.sequence()).isPresent();
   }
 
   private void read(AuditSegment segment, long known) throws IOException {
-    var from = AuditLines.lastUpTo(segment.file(), known);
+    var from = AuditLineReader.lastUpTo(segment.file(), known);
     if (from > 0 && segment.file().equals(current)) {
       firstOfCurrent = first(current);
     }
-    try (var lines = new AuditLines(segment.file(), from)) {
-      for (var line = lines.next(); line.ended() || line.bytes().length > 0; line = lines.next()) {
+    try (var lines = new AuditLineReader(segment.file(), from)) {
+      for (var line = lines.next(); line.terminated() || line.bytes().length > 0; line = lines.next()) {
         var link = line.link();
         if (link.isPresent()) {
           follow(link.get(), line, segment);
         } else {
-          invalidHasEnd = line.ended();
+          invalidHasEnd = line.terminated();
           if (segment.file().equals(current) && invalidAt.isEmpty()) {
             invalidAt = Optional.of(line.offset());
           }
@@ -82,8 +82,8 @@ final class AuditRecovery {
 
   /// The number of the first record of a file that has one.
   private static long first(Path file) throws IOException {
-    try (var lines = new AuditLines(file)) {
-      for (var line = lines.next(); line.ended(); line = lines.next()) {
+    try (var lines = new AuditLineReader(file)) {
+      for (var line = lines.next(); line.terminated(); line = lines.next()) {
         var link = line.link();
         if (link.isPresent()) {
           return link.get().sequence();
@@ -93,7 +93,7 @@ final class AuditRecovery {
     return 0;
   }
 
-  private void follow(AuditLine.Link link, AuditLines.Line line, AuditSegment segment)
+  private void follow(AuditLineCodec.ChainLink link, AuditLineReader.Line line, AuditSegment segment)
       throws IOException {
     invalidAt = Optional.empty(); // garbage followed by a record is not a torn tail
     end = new AuditIndex.Head(link.sequence(), link.hash());
@@ -102,15 +102,15 @@ final class AuditRecovery {
     }
     if (link.sequence() == witnessedEnd.sequence() + 1
         && link.previousHash().equals(witnessedEnd.hash())) {
-      adoption.adopt(line.text());
+      reindexer.reindex(line.text());
       witnessedEnd = end;
     }
   }
 
   /// Trailing garbage is cut off if a crash could have left it. A damaged line that the state file
   /// knows was tampered with: it stays, unless no new line could follow it.
-  private Found found(AuditIndex.Head known) {
+  private ScanResult found(AuditIndex.Head known) {
     var isTorn = end.sequence() >= known.sequence() || !invalidHasEnd;
-    return new Found(end, witnessedEnd, isTorn ? invalidAt : Optional.empty(), firstOfCurrent);
+    return new ScanResult(end, witnessedEnd, isTorn ? invalidAt : Optional.empty(), firstOfCurrent);
   }
 }

@@ -16,7 +16,7 @@ public enum AuditResult {
   DRY_RUN;
 
   /// As written in the log: `dry-run`.
-  public String word() {
+  public String label() {
     return JsonRecordMapper.enumName(this);
   }
 }

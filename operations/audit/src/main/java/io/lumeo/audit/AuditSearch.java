@@ -17,7 +17,7 @@ final class AuditSearch {
   private final long before;
 
   /// A matching line contains all of the terms and one of the verb prefixes.
-  private final List<String> words;
+  private final List<String> terms;
 
   private final List<String> verbs;
   private final List<AuditRecord> found = new ArrayList<>();
@@ -25,14 +25,14 @@ final class AuditSearch {
   private AuditSearch(AuditQuery query, long before) {
     this.query = query;
     this.before = before;
-    words =
-        Stream.of(query.actor(), query.target(), query.result().map(AuditResult::word))
+    terms =
+        Stream.of(query.actor(), query.target(), query.result().map(AuditResult::label))
             .flatMap(Optional::stream)
-            .map(AuditLine::quoted)
+            .map(AuditLineCodec::quoted)
             .toList();
     verbs =
         query.verbs().stream()
-            .map(AuditLine::quoted)
+            .map(AuditLineCodec::quoted)
             .map(verb -> verb.substring(0, verb.length() - 1))
             .toList();
   }
@@ -40,11 +40,11 @@ final class AuditSearch {
   /// The records that fit, the latest first.
   ///
   /// @param before only those with a lower sequence than this
-  static List<AuditRecord> find(AuditLocation place, AuditQuery query, long before)
+  static List<AuditRecord> find(AuditLocation location, AuditQuery query, long before)
       throws IOException {
     while (true) {
       try {
-        return new AuditSearch(query, before).in(AuditSegment.all(place.file()));
+        return new AuditSearch(query, before).in(AuditSegment.all(location.file()));
       } catch (NoSuchFileException renamed) {
         // The log was just rotated, so this file has another name now.
       }
@@ -65,12 +65,12 @@ final class AuditSearch {
   private boolean read(AuditSegment segment) throws IOException {
     int missing = query.limit() - found.size();
     var latest = new ArrayDeque<AuditRecord>();
-    boolean goesOn = true;
-    try (var lines = new AuditLines(segment.file())) {
+    boolean searchOlder = true;
+    try (var lines = new AuditLineReader(segment.file())) {
       boolean isFirst = true;
-      for (var line = lines.next(); line.ended(); line = lines.next()) {
+      for (var line = lines.next(); line.terminated(); line = lines.next()) {
         var text = line.text();
-        if (!isFirst && !mayFit(text)) {
+        if (!isFirst && !mayMatch(text)) {
           continue;
         }
         var link = line.link();
@@ -78,10 +78,10 @@ final class AuditSearch {
           break;
         }
         if (link.isPresent()) {
-          var item = AuditLine.read(text);
-          goesOn &= !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
+          var item = AuditLineCodec.read(text);
+          searchOlder &= !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
           isFirst = false;
-          if (fits(item, text)) {
+          if (matches(item, text)) {
             latest.addFirst(item);
           }
           if (latest.size() > missing) {
@@ -91,23 +91,23 @@ final class AuditSearch {
       }
     }
     found.addAll(latest);
-    return goesOn && found.size() < query.limit();
+    return searchOlder && found.size() < query.limit();
   }
 
   /// A cheap substring filter that avoids hashing and parsing most lines.
-  private boolean mayFit(String line) {
-    return words.stream().allMatch(line::contains)
+  private boolean mayMatch(String line) {
+    return terms.stream().allMatch(line::contains)
         && (verbs.isEmpty() || verbs.stream().anyMatch(line::contains))
         && (query.text().isEmpty() || lower(line).contains(lower(query.text().get())));
   }
 
-  private boolean fits(AuditRecord item, String line) {
+  private boolean matches(AuditRecord item, String line) {
     var entry = item.entry();
     return query.from().stream().noneMatch(item.time()::isBefore)
         && query.until().stream().allMatch(item.time()::isBefore)
         && query.actor().stream().allMatch(entry.actor()::equals)
         && (query.verbs().isEmpty()
-            || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(entry.verb(), verb)))
+            || query.verbs().stream().anyMatch(verb -> AuditQuery.matchesVerb(entry.verb(), verb)))
         && query.result().stream().allMatch(entry.result()::equals)
         && query.target().stream().allMatch(entry.targets()::contains)
         && isBefore(query.before(), item.sequence())

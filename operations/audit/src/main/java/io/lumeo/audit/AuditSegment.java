@@ -33,7 +33,7 @@ record AuditSegment(Path file, Optional<Long> first) {
   }
 
   /// Returns the name of the current file after rotation.
-  static Path full(Path current, long first) {
+  static Path rotatedPath(Path current, long first) {
     return current.resolveSibling("%s.%012d%s".formatted(stem(current), first, extension(current)));
   }
 

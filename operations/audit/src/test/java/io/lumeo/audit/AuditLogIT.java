@@ -22,16 +22,16 @@ class AuditLogIT extends AuditLogTest {
         disk.fill();
         assertThatThrownBy(() -> change(journal, "volume.create"))
             .hasMessageContaining("the disk that holds %s is full", directory.resolve("log"));
-        journal.log().begin(Journal.entry("begin." + verb));
+        journal.log().begin(AuditLogFixture.entry("begin." + verb));
         disk.fill();
-        journal.log().end(List.of(Journal.entry(verb)));
+        journal.log().end(List.of(AuditLogFixture.entry(verb)));
       }
       assertThat(journal.log().reserve().isHalfSpent()).isFalse();
 
       disk.free();
       change(journal, "volume.create");
       assertThat(directory.resolve("log/audit.reserve")).hasSize(8 << 20);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(14, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(14, 0, 0));
     }
   }
 }

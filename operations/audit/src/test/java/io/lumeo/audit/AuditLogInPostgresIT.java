@@ -17,7 +17,7 @@ class AuditLogInPostgresIT extends AuditLogIT {
           Path.of("none"));
 
   @Override
-  Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(directory, place, anchored, rotateAtBytes);
+  AuditLogFixture journal(boolean anchored, long rotateAtBytes) throws IOException {
+    return new AuditLogFixture(directory, place, anchored, rotateAtBytes);
   }
 }

@@ -29,16 +29,16 @@ class AuditLogTest {
 
   @TempDir Path directory;
 
-  private Journal journal() throws IOException {
+  private AuditLogFixture journal() throws IOException {
     return journal(true, NO_ROTATION);
   }
 
-  Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(directory, anchored, rotateAtBytes);
+  AuditLogFixture journal(boolean anchored, long rotateAtBytes) throws IOException {
+    return new AuditLogFixture(directory, anchored, rotateAtBytes);
   }
 
   @Test
-  void aRecordIsOneLineThatSaysAll() throws IOException {
+  void recordIsOneCompleteLine() throws IOException {
     try (var journal = journal()) {
       var added = journal.add("snapshot.create");
       assertThat(journal.lines())
@@ -52,7 +52,7 @@ class AuditLogTest {
                       + "'result':'done','reason':'because','prevHash':'%s','hash':'%s'}")
                   .replace('\'', '"')
                   .formatted(added.id(), "0".repeat(64), added.hash()));
-      assertThat(added.entry()).isEqualTo(Journal.entry("snapshot.create"));
+      assertThat(added.entry()).isEqualTo(AuditLogFixture.entry("snapshot.create"));
       assertThat(journal.add("next").previousHash()).isEqualTo(added.hash());
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(journal.file())))
           .isIn("rw-r-----", "rw-------");
@@ -61,19 +61,19 @@ class AuditLogTest {
   }
 
   @Test
-  void theChainGoesOnAfterReopening() throws IOException {
+  void chainContinuesAfterReopening() throws IOException {
     try (var journal = journal()) {
       journal.add(3);
       journal.reopen();
       journal.add(2);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(5, 0, 0));
-      assertThat(journal.log().verify()).isEqualTo(new Verification.Intact(5, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(5, 0, 0));
+      assertThat(journal.log().verify()).isEqualTo(new AuditChainStatus.Intact(5, 0, 0));
     }
   }
 
   /// Java closes a file under a thread that is interrupted while it writes.
   @Test
-  void whoIsInterruptedRecordsAllTheSameAndSilencesNobody() throws Exception {
+  void interruptDoesNotBreakLogging() throws Exception {
     try (var journal = journal()) {
       var main = Thread.currentThread();
       var isDone = new AtomicBoolean();
@@ -95,23 +95,23 @@ class AuditLogTest {
         Thread.onSpinWait();
       }
       Thread.interrupted();
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(51, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(51, 0, 0));
     }
   }
 
   @Test
-  void anEmptyRecordIsIntact() throws IOException {
+  void emptyLogIsIntact() throws IOException {
     try (var journal = journal()) {
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(0, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(0, 0, 0));
       assertThat(journal.log().find(AuditQuery.latest(5))).isEmpty();
     }
     var nowhere = new AuditLocation(directory.resolve("no/audit"), Optional.empty(), 1);
     assertThat(AuditLog.verify(nowhere, Optional.empty()))
-        .isEqualTo(new Verification.Intact(0, 0, 0));
+        .isEqualTo(new AuditChainStatus.Intact(0, 0, 0));
   }
 
   @Test
-  void recordsAreFoundByWhatTheyAre() throws IOException {
+  void filtersRecords() throws IOException {
     try (var journal = journal()) {
       journal.add("snapshot.create");
       journal.add("snapshot.remove");
@@ -119,7 +119,7 @@ class AuditLogTest {
           .log()
           .append(
               AuditEntry.of("token:ci", "10.0.0.7", "grow.volume", AuditResult.REFUSED, "too full")
-                  .about(List.of("uuid-9", "uuid-9"), ""));
+                  .withTargets(List.of("uuid-9", "uuid-9"), ""));
       var all = AuditQuery.latest(10);
       assertThat(verbsBothWays(journal, all))
           .containsExactly("grow.volume", "snapshot.remove", "snapshot.create");
@@ -132,7 +132,7 @@ class AuditLogTest {
               verbsBothWays(
                   journal, all.withVerbs(List.of("grow.", "snapshot.create", "snapshot"))))
           .containsExactly("grow.volume", "snapshot.create");
-      assertThat(verbsBothWays(journal, all.olderThan(3).limitedTo(1)))
+      assertThat(verbsBothWays(journal, all.olderThan(3).withLimit(1)))
           .containsExactly("snapshot.remove");
       assertThat(verbsBothWays(journal, query(null, "token:ci", null, null)))
           .containsExactly("grow.volume");
@@ -142,8 +142,8 @@ class AuditLogTest {
           .containsExactly("grow.volume");
       var second =
           new AuditQuery(
-              Optional.of(Journal.START.plusSeconds(2)),
-              Optional.of(Journal.START.plusSeconds(3)),
+              Optional.of(AuditLogFixture.START.plusSeconds(2)),
+              Optional.of(AuditLogFixture.START.plusSeconds(3)),
               Optional.empty(),
               Optional.empty(),
               Optional.empty(),
@@ -152,7 +152,7 @@ class AuditLogTest {
       assertThat(AuditSearch.find(journal.place, second, Long.MAX_VALUE))
           .isEqualTo(journal.log().find(second))
           .extracting(AuditRecord::time)
-          .allMatch(Journal.START.plusSeconds(2)::equals);
+          .allMatch(AuditLogFixture.START.plusSeconds(2)::equals);
     }
   }
 
@@ -168,13 +168,13 @@ class AuditLogTest {
   }
 
   /// By the state file, and by the files.
-  private static List<String> verbsBothWays(Journal journal, AuditQuery query) throws IOException {
+  private static List<String> verbsBothWays(AuditLogFixture journal, AuditQuery query) throws IOException {
     assertThat(AuditSearch.find(journal.place, query, Long.MAX_VALUE))
         .isEqualTo(journal.log().find(query));
     return verbs(journal, query);
   }
 
-  private static List<String> verbs(Journal journal, AuditQuery query) {
+  private static List<String> verbs(AuditLogFixture journal, AuditQuery query) {
     return journal.log().find(query).stream().map(found -> found.entry().verb()).toList();
   }
 
@@ -192,12 +192,12 @@ class AuditLogTest {
               .log()
               .append(
                   AuditEntry.of(hostile, hostile, hostile, AuditResult.FAILED, hostile)
-                      .about(List.of(hostile), hostile)
-                      .ran(
-                          List.of(new Executed(List.of(hostile), -1, Duration.ZERO)),
+                      .withTargets(List.of(hostile), hostile)
+                      .withCommands(
+                          List.of(new ExecutedCommand(List.of(hostile), -1, Duration.ZERO)),
                           Duration.ZERO,
                           Optional.of(hostile))
-                      .changed(
+                      .withChanges(
                           new TreeMap<>(Map.of(hostile, hostile)), Collections.emptySortedMap()));
       assertThat(journal.lines()).hasSize(1);
       var line = journal.lines().getFirst();
@@ -211,7 +211,7 @@ class AuditLogTest {
       assertThat(added.entry().reason()).isEqualTo(kept);
       assertThat(added.entry().executed().getFirst().argv()).containsExactly(kept);
       assertThat(added.entry().before()).containsExactly(Map.entry(kept, kept));
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(1, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(1, 0, 0));
     }
   }
 
@@ -223,39 +223,39 @@ class AuditLogTest {
           .log()
           .append(
               AuditEntry.of(told, told, told, AuditResult.DONE, told)
-                  .about(List.of(told), told)
-                  .ran(
-                      List.of(new Executed(List.of("curl", told), 0, Duration.ZERO)),
+                  .withTargets(List.of(told), told)
+                  .withCommands(
+                      List.of(new ExecutedCommand(List.of("curl", told), 0, Duration.ZERO)),
                       Duration.ZERO,
                       Optional.of(told))
-                  .changed(new TreeMap<>(Map.of(told, told)), new TreeMap<>(Map.of(told, told))));
+                  .withChanges(new TreeMap<>(Map.of(told, told)), new TreeMap<>(Map.of(told, told))));
       assertThat(journal.lines().getFirst()).contains("x *** y").doesNotContain("hunter2");
       assertThat(journal.log().find(AuditQuery.latest(1)).toString()).doesNotContain("hunter2");
     }
-    assertThat(Redaction.of(() -> List.of("ab", "abc", "")).redact("abc ab")).isEqualTo("*** ***");
-    assertThat(Redaction.of(List::of).redact("https://a:b@c")).isEqualTo("https://a:***@c");
-    assertThat(Redaction.none().redact("abc")).isEqualTo("abc");
+    assertThat(SecretRedactor.of(() -> List.of("ab", "abc", "")).redact("abc ab")).isEqualTo("*** ***");
+    assertThat(SecretRedactor.of(List::of).redact("https://a:b@c")).isEqualTo("https://a:***@c");
+    assertThat(SecretRedactor.none().redact("abc")).isEqualTo("abc");
   }
 
   @Test
   void aRecordThatIsTooLongIsShortened() throws IOException {
     try (var journal = journal()) {
-      var long16 = journal.log().append(Journal.entry("x".repeat(20_000)));
+      var long16 = journal.log().append(AuditLogFixture.entry("x".repeat(20_000)));
       assertThat(long16.entry().verb()).endsWith("… (20000 characters)");
       var many =
           journal
               .log()
               .append(
-                  Journal.entry("many").about(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
+                  AuditLogFixture.entry("many").withTargets(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
       assertThat(many.entry().targets()).hasSize(200);
       assertThat(many.entry().reason()).contains("shortened: it was", "of 5000 targets");
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(2, 0, 0));
     }
   }
 
   @Test
   void idsRiseAndAreUnique() {
-    var ids = new Ulids(new java.util.Random(1));
+    var ids = new UlidGenerator(new java.util.Random(1));
     var time = Instant.parse("2026-01-01T00:00:00Z");
     var first = ids.next(time);
     var made = new java.util.ArrayList<>(List.of(first));
@@ -272,7 +272,7 @@ class AuditLogTest {
   }
 
   @Test
-  void aFullFileGoesOnInANewOne() throws IOException {
+  void rotatesFullFile() throws IOException {
     try (var journal = journal(true, 2000)) {
       journal.add(12);
       var segments = AuditSegment.all(journal.file());
@@ -280,20 +280,20 @@ class AuditLogTest {
       assertThat(segments.getFirst().file()).hasFileName("audit.000000000001.jsonl");
       journal.reopen();
       journal.add(3);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(15, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(15, 0, 0));
 
       // A crash after the old file has its new name and before there is a new one.
       journal.stop();
       Files.move(
           journal.file(),
-          AuditSegment.full(journal.file(), AuditLine.read(journal.lines().getFirst()).sequence()));
+          AuditSegment.rotatedPath(journal.file(), AuditLineCodec.read(journal.lines().getFirst()).sequence()));
       journal.open();
       journal.add(1);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(16, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(16, 0, 0));
 
       Files.delete(AuditSegment.all(journal.file()).get(1).file());
       assertThat(journal.verify())
-          .isInstanceOf(Verification.Broken.class)
+          .isInstanceOf(AuditChainStatus.Broken.class)
           .asString()
           .contains("is record", "according to the file name");
     }
@@ -308,7 +308,7 @@ class AuditLogTest {
         Files.writeString(journal.file(), rest, StandardOpenOption.APPEND);
         if (!rest.contains("\n")) {
           assertThat(journal.verify())
-              .isEqualTo(new Verification.Intact(journal.lines().size() - 1, 0, rest.length()));
+              .isEqualTo(new AuditChainStatus.Intact(journal.lines().size() - 1, 0, rest.length()));
         }
         journal.reopen();
         var note = journal.log().find(AuditQuery.latest(1)).getFirst();
@@ -316,10 +316,10 @@ class AuditLogTest {
         assertThat(note.entry().reason()).contains("audit.jsonl.torn-" + note.sequence());
         assertThat(journal.file().resolveSibling("audit.jsonl.torn-" + note.sequence()))
             .hasContent(rest);
-        assertThat(journal.verify()).isEqualTo(new Verification.Intact(note.sequence(), 0, 0));
+        assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(note.sequence(), 0, 0));
       }
       journal.add(1);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(7, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(7, 0, 0));
     }
   }
 
@@ -331,31 +331,31 @@ class AuditLogTest {
       forget(journal, 3);
       journal.open();
       assertThat(verbs(journal, AuditQuery.latest(2))).containsExactly("audit.recovered", "test.2");
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(4, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(4, 0, 0));
     }
   }
 
   @Test
-  void aLostStateFileIsMadeAnewFromTheRecord() throws IOException {
-    try (var journal = new Journal(directory, true, 20_000)) {
+  void rebuildsLostIndex() throws IOException {
+    try (var journal = new AuditLogFixture(directory, true, 20_000)) {
       journal.add(250);
       journal.stop();
       Files.delete(directory.resolve("state.db"));
       assertThat(AuditLog.verify(journal.place, Optional.empty()))
-          .isEqualTo(new Verification.Intact(250, 0, 0));
+          .isEqualTo(new AuditChainStatus.Intact(250, 0, 0));
       journal.open();
       assertThat(verbs(journal, AuditQuery.latest(2)))
           .containsExactly("audit.recovered", "test.249");
       assertThat(journal.log().find(AuditQuery.latest(5000))).hasSize(251);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(251, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(251, 0, 0));
     }
   }
 
   @Test
-  void whatTheStateFileForgetsIsFoundInTheFiles() throws IOException {
-    try (var journal = new Journal(directory, false, 20_000)) {
+  void findsPrunedRecordsInFiles() throws IOException {
+    try (var journal = new AuditLogFixture(directory, false, 20_000)) {
       journal.add(250);
-      journal.log().forget(Instant.EPOCH, 20);
+      journal.log().pruneIndex(Instant.EPOCH, 20);
       assertThat(journal.log().find(AuditQuery.latest(1000))).hasSize(20);
       assertThat(journal.log().search(AuditQuery.latest(1000)))
           .extracting(AuditRecord::sequence)
@@ -365,36 +365,36 @@ class AuditLogTest {
           .extracting(AuditRecord::sequence)
           .startsWith(250L)
           .endsWith(191L);
-      assertThat(journal.log().search(AuditQuery.only(7)).getFirst().entry().verb())
+      assertThat(journal.log().search(AuditQuery.bySequence(7)).getFirst().entry().verb())
           .isEqualTo("test.6");
-      journal.log().forget(Journal.START.plus(1, ChronoUnit.DAYS), 20);
+      journal.log().pruneIndex(AuditLogFixture.START.plus(1, ChronoUnit.DAYS), 20);
       assertThat(journal.log().find(AuditQuery.latest(1000))).hasSize(1);
       assertThat(journal.add("goes.on").sequence()).isEqualTo(251);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(251, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(251, 0, 0));
     }
   }
 
   /// Another history with right hashes, where only the end is known elsewhere.
   @Test
-  void whatTheStateFileForgetsItIsStillAWitnessOf() throws IOException {
+  void detectsTamperingWithPrunedRecords() throws IOException {
     try (var journal =
-            new Journal(Files.createDirectory(directory.resolve("ours")), false, 1 << 20);
+            new AuditLogFixture(Files.createDirectory(directory.resolve("ours")), false, 1 << 20);
         var other =
-            new Journal(Files.createDirectory(directory.resolve("other")), false, 1 << 20)) {
+            new AuditLogFixture(Files.createDirectory(directory.resolve("other")), false, 1 << 20)) {
       journal.add(9);
-      journal.log().forget(Instant.EPOCH, 2);
+      journal.log().pruneIndex(Instant.EPOCH, 2);
       other.add("something.else");
       other.add(8);
       Files.copy(other.file(), journal.file(), StandardCopyOption.REPLACE_EXISTING);
       assertThat(journal.verify())
           .isEqualTo(
-              new Verification.Broken(
+              new AuditChainStatus.Broken(
                   journal.file(), 8, "does not match the state database's hash of record 8"));
     }
   }
 
   @Test
-  void aCutRecordGoesOnButIsNeverWholeAgain() throws IOException {
+  void truncatedLogStaysBrokenButWritable() throws IOException {
     try (var journal = journal()) {
       journal.add(5);
       journal.stop();
@@ -404,7 +404,7 @@ class AuditLogTest {
       assertThat(verbs(journal, AuditQuery.latest(1))).containsExactly("audit.damaged");
       assertThat(journal.add("goes.on").sequence()).isEqualTo(7);
       assertThat(journal.verify())
-          .isEqualTo(new Verification.Broken(journal.file(), 4, "is record 6, expected 4"));
+          .isEqualTo(new AuditChainStatus.Broken(journal.file(), 4, "is record 6, expected 4"));
       journal.reopen();
       assertThat(verbs(journal, AuditQuery.latest(1))).containsExactly("goes.on");
     }
@@ -420,7 +420,7 @@ class AuditLogTest {
       journal.open();
       assertThat(verbs(journal, AuditQuery.latest(2)))
           .containsExactly("audit.repaired", "audit.damaged");
-      assertThat(journal.verify()).isInstanceOf(Verification.Broken.class);
+      assertThat(journal.verify()).isInstanceOf(AuditChainStatus.Broken.class);
     }
   }
 
@@ -443,14 +443,14 @@ class AuditLogTest {
   @Test
   void anIntentWithoutAnOutcomeIsFound() throws IOException {
     try (var journal = journal(true, 1000)) {
-      var cut = journal.log().begin(Journal.entry("begin.volume.delete"));
+      var cut = journal.log().begin(AuditLogFixture.entry("begin.volume.delete"));
       change(journal, "volume.delete");
-      journal.log().append(Journal.entry("volume.delete").about(List.of(), "another"));
+      journal.log().append(AuditLogFixture.entry("volume.delete").withTargets(List.of(), "another"));
       journal.reopen();
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(4, 0, 0, List.of(cut)));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(4, 0, 0, List.of(cut)));
 
-      journal.log().end(Collections.nCopies(3, Journal.entry("volume.delete")));
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(7, 0, 0));
+      journal.log().end(Collections.nCopies(3, AuditLogFixture.entry("volume.delete")));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(7, 0, 0));
     }
   }
 
@@ -460,13 +460,13 @@ class AuditLogTest {
       Files.createDirectory(directory.resolve("anchor"));
       assertThatThrownBy(() -> change(journal, "volume.create")).isInstanceOf(IOException.class);
       Files.delete(directory.resolve("anchor"));
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(2, 0, 0));
     }
   }
 
-  static void change(Journal journal, String verb) throws IOException {
-    journal.log().begin(Journal.entry("begin." + verb));
-    journal.log().end(List.of(Journal.entry(verb)));
+  static void change(AuditLogFixture journal, String verb) throws IOException {
+    journal.log().begin(AuditLogFixture.entry("begin." + verb));
+    journal.log().end(List.of(AuditLogFixture.entry(verb)));
   }
 
   @Test
@@ -476,30 +476,30 @@ class AuditLogTest {
       var added =
           threads.invokeAll(
               Collections.<java.util.concurrent.Callable<AuditRecord>>nCopies(
-                  40, () -> journal.log().append(Journal.entry("threads"))));
+                  40, () -> journal.log().append(AuditLogFixture.entry("threads"))));
       for (var record : added) {
         assertThat(record.get().entry().verb()).isEqualTo("threads");
       }
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(40, 0, 0));
+      assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(40, 0, 0));
     }
   }
 
   @Test
-  void whatIsNoRecordIsNotRead() {
-    assertThatThrownBy(() -> AuditLine.read("{\"seq\":1"))
+  void rejectsInvalidLines() {
+    assertThatThrownBy(() -> AuditLineCodec.read("{\"seq\":1"))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> AuditLine.read("{\"seq\":1,\"time\":\"x\"}"))
+    assertThatThrownBy(() -> AuditLineCodec.read("{\"seq\":1,\"time\":\"x\"}"))
         .isInstanceOf(IllegalArgumentException.class);
     var entry = AuditEntry.of("a", "b", "c", AuditResult.DRY_RUN, "");
     var line =
-        new String(AuditLine.write(1, "id", Instant.EPOCH, entry, ""), StandardCharsets.UTF_8);
-    assertThat(AuditLine.read(line).entry()).isEqualTo(entry);
-    assertThatThrownBy(() -> AuditLine.read(line.replace("dry-run", "x")))
+        new String(AuditLineCodec.write(1, "id", Instant.EPOCH, entry, ""), StandardCharsets.UTF_8);
+    assertThat(AuditLineCodec.read(line).entry()).isEqualTo(entry);
+    assertThatThrownBy(() -> AuditLineCodec.read(line.replace("dry-run", "x")))
         .hasMessageContaining("not 'x'");
   }
 
-  private static void forget(Journal journal, long sequence) throws IOException {
-    try (var database = io.lumeo.state.Database.open(journal.state)) {
+  private static void forget(AuditLogFixture journal, long sequence) throws IOException {
+    try (var database = io.lumeo.state.StateDatabase.open(journal.state)) {
       database.write(handle -> {
         handle.execute("DELETE FROM audit_target WHERE sequence >= ?", sequence);
         return handle.execute("DELETE FROM audit_record WHERE sequence >= ?", sequence);

@@ -25,20 +25,20 @@ class TamperingTest {
   private static final int RECORDS = 9;
 
   @TempDir static Path directory;
-  private static Journal journal;
+  private static AuditLogFixture journal;
   private static byte[] original;
   private static List<String> lines;
 
   @BeforeAll
   static void write() throws IOException {
-    journal = new Journal(directory, true, 1 << 20);
+    journal = new AuditLogFixture(directory, true, 1 << 20);
     journal.add(RECORDS);
     original = Files.readAllBytes(journal.file());
     lines = journal.lines();
   }
 
   @BeforeEach
-  void mend() throws IOException {
+  void restoreOriginal() throws IOException {
     Files.write(journal.file(), original);
   }
 
@@ -47,17 +47,17 @@ class TamperingTest {
     journal.close();
   }
 
-  private Verification.Broken broken() throws IOException {
+  private AuditChainStatus.Broken broken() throws IOException {
     var byState =
         AuditLog.verify(
             new AuditLocation(journal.file(), Optional.empty(), 1),
             Optional.of(journal.database()));
     var byAnchor = AuditLog.verify(journal.place, Optional.empty());
-    assertThat(byState).isInstanceOf(Verification.Broken.class);
-    assertThat(byAnchor).isInstanceOf(Verification.Broken.class);
-    assertThat(((Verification.Broken) byState).line())
-        .isEqualTo(((Verification.Broken) byAnchor).line());
-    return (Verification.Broken) byState;
+    assertThat(byState).isInstanceOf(AuditChainStatus.Broken.class);
+    assertThat(byAnchor).isInstanceOf(AuditChainStatus.Broken.class);
+    assertThat(((AuditChainStatus.Broken) byState).line())
+        .isEqualTo(((AuditChainStatus.Broken) byAnchor).line());
+    return (AuditChainStatus.Broken) byState;
   }
 
   private void rewrite(List<String> changed) throws IOException {
@@ -136,7 +136,7 @@ class TamperingTest {
   }
 
   @SeededTest(seeds = 60)
-  void whateverIsPutInIsFound(Random random) throws IOException {
+  void detectsInsertions(Random random) throws IOException {
     var at = random.nextInt(original.length);
     var changed = new ByteArrayOutputStream();
     changed.write(original, 0, at);
@@ -162,31 +162,31 @@ class TamperingTest {
 
   /// Only the state database and the anchor can reveal a consistently rewritten chain.
   @SeededTest(seeds = 20)
-  void aChainThatWasWrittenAnewIsFound(Random random) throws IOException {
+  void detectsRewrittenChain(Random random) throws IOException {
     var from = random.nextInt(RECORDS);
     var changed = new ArrayList<>(lines.subList(0, from));
-    var hash = from == 0 ? AuditIndex.Head.NONE.hash() : AuditLine.read(lines.get(from - 1)).hash();
+    var hash = from == 0 ? AuditIndex.Head.NONE.hash() : AuditLineCodec.read(lines.get(from - 1)).hash();
     for (int i = from; i < RECORDS; i++) {
-      var old = AuditLine.read(lines.get(i));
+      var old = AuditLineCodec.read(lines.get(i));
       var line =
           new String(
-              AuditLine.write(
-                  old.sequence(), old.id(), old.time(), Journal.entry("forged." + i), hash),
+              AuditLineCodec.write(
+                  old.sequence(), old.id(), old.time(), AuditLogFixture.entry("forged." + i), hash),
               StandardCharsets.UTF_8);
       changed.add(line);
-      hash = AuditLine.read(line).hash();
+      hash = AuditLineCodec.read(line).hash();
     }
     rewrite(changed);
     assertThat(
             AuditLog.verify(
                 new AuditLocation(journal.file(), Optional.empty(), 1), Optional.empty()))
-        .isEqualTo(new Verification.Intact(RECORDS, RECORDS, 0));
+        .isEqualTo(new AuditChainStatus.Intact(RECORDS, RECORDS, 0));
     assertThat(broken().line()).isEqualTo(from + 1);
   }
 
   @Test
   void aWitnessThatWasChangedIsFoundToo(@TempDir Path other) throws IOException {
-    try (var own = new Journal(other, true, 1 << 20)) {
+    try (var own = new AuditLogFixture(other, true, 1 << 20)) {
       own.add(RECORDS);
       own.database()
           .write(handle -> handle.execute("UPDATE audit_record SET hash = 'x' WHERE sequence = 4"));
@@ -202,13 +202,13 @@ class TamperingTest {
   }
 
   @Test
-  void anAnchorWithHalfALineGoesOn(@TempDir Path other) throws IOException {
-    try (var own = new Journal(other, true, 1 << 20)) {
+  void anchorToleratesPartialLine(@TempDir Path other) throws IOException {
+    try (var own = new AuditLogFixture(other, true, 1 << 20)) {
       own.add(1);
       Files.writeString(other.resolve("anchor"), "2 abc", StandardOpenOption.APPEND);
       own.add(1);
       assertThat(Files.readAllLines(other.resolve("anchor"))).hasSize(3);
-      assertThat(own.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
+      assertThat(own.verify()).isEqualTo(new AuditChainStatus.Intact(2, 0, 0));
     }
   }
 }

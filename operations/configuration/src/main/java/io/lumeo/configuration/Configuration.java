@@ -1,11 +1,11 @@
 package io.lumeo.configuration;
 
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.channel.Channel;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.configuration.settings.AlertKeys;
+import io.lumeo.configuration.settings.AlertsConfigSection;
 import io.lumeo.configuration.settings.AuditSettings;
-import io.lumeo.configuration.settings.ChannelKeys;
+import io.lumeo.configuration.settings.ChannelsConfigSection;
 import io.lumeo.configuration.settings.DatabaseSettings;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.HostSettings;
@@ -17,10 +17,10 @@ import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.settings.TrimSettings;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.configuration.syntax.Words;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
@@ -51,18 +51,18 @@ public record Configuration(
     List<TrimSettings> trim,
     MonitorSettings monitors,
     AlertSettings alerts,
-    List<Channel> channels,
+    List<NotificationChannel> channels,
     List<ReportSettings> reports,
     MetricsSettings metrics,
     ServerSettings server,
     Optional<Path> file) {
   /// The default main file.
-  public static final Path USUAL_FILE = Path.of("/etc/lumeo/lumeo.yaml");
+  public static final Path DEFAULT_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
-  public static final Section<Configuration> SECTION =
-      Section.of(Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
-          .defaulting(
-              "state", Scalars.PATH, "/var/lib/lumeo", "the state directory")
+  public static final ConfigSection<Configuration> SECTION =
+      ConfigSection.of(Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
+          .withDefault(
+              "state", ConfigTypes.PATH, "/var/lib/lumeo", "the state directory")
           .optional(
               "database",
               DatabaseSettings.ADDRESS,
@@ -70,7 +70,7 @@ public record Configuration(
                   + " directory; takes effect after a restart")
           .secret(
               "databasePassword",
-              Scalars.SECRET,
+              ConfigTypes.SECRET,
               "the database password (default: from PGPASSFILE or ~/.pgpass)",
               "a file containing the database password")
           .section(
@@ -99,10 +99,10 @@ public record Configuration(
               "monitors", MonitorSettings.SECTION, "see the section", "poll intervals and performance thresholds")
           .section(
               "alerts",
-              AlertKeys.SECTION,
+              AlertsConfigSection.SECTION,
               "see the section",
               "alert rules, routing and silences")
-          .list("channels", ChannelKeys.SHAPE, "notification channels")
+          .list("channels", ChannelsConfigSection.SHAPE, "notification channels")
           .list("reports", ReportSettings.SECTION, "scheduled reports")
           .section(
               "metrics",
@@ -117,17 +117,17 @@ public record Configuration(
           .computed("database", DatabaseSettings::of)
           .computed("policies", Configuration::policiesOf)
           .computed("file", _ -> Optional.empty())
-          .checked(DatabaseSettings::check);
+          .withCheck(DatabaseSettings::check);
 
   /// Returns a copy that records its main file.
-  public Configuration readFrom(Path main) {
+  public Configuration withFile(Path main) {
     return JsonRecordMapper.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
   }
 
   /// Returns the options that make a command use this configuration. Without them, a system's name
   /// would be treated as an SSH host or as local LVM.
   public List<String> commandOptions() {
-    return file.filter(main -> !main.equals(USUAL_FILE))
+    return file.filter(main -> !main.equals(DEFAULT_FILE))
         .map(main -> List.of("--config", main.toString()))
         .orElse(List.of());
   }
@@ -135,7 +135,7 @@ public record Configuration(
   /// The defaults, without hosts, for a system that no file covers.
   ///
   /// @param state the directory of the state file and of the audit record
-  public static Configuration standard(Path state) {
+  public static Configuration defaults(Path state) {
     var defaults = SECTION.defaults();
     var audit = JsonRecordMapper.with(defaults.audit, "file", state.resolve("audit.jsonl"));
     return JsonRecordMapper.with(
@@ -162,7 +162,7 @@ public record Configuration(
     var ids = policies.stream().map(PolicySettings::id).collect(Collectors.joining(", "));
     throw new StorageSystemException.NotFound(
         "policy '%s' does not exist; configured policies: %s"
-            .formatted(Words.shown(id), ids.isEmpty() ? "none" : ids));
+            .formatted(ConfigErrorText.sanitize(id), ids.isEmpty() ? "none" : ids));
   }
 
   /// The ids of [#policiesAndCopies].
@@ -187,7 +187,7 @@ public record Configuration(
   /// Returns the location of the state database.
   ///
   /// @param secrets reads the database password on demand
-  public StateLocation statePlace(Secrets secrets) {
+  public StateLocation stateLocation(SecretReader secrets) {
     var sqlite = state.resolve("state.db");
     return database
         .<StateLocation>map(named ->
@@ -202,7 +202,7 @@ public record Configuration(
   }
 
   /// Copies the global over-provisioning limits into each policy.
-  private static List<PolicySettings> policiesOf(Values values) {
+  private static List<PolicySettings> policiesOf(ConfigValues values) {
     var limits = values.get("overProvisioning", OverProvisioningSettings.class);
     return values.list("policies", PolicySettings.class).stream()
         .map(policy -> JsonRecordMapper.with(policy, "overProvisioning", limits))

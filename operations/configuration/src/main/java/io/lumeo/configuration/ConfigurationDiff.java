@@ -3,8 +3,8 @@ package io.lumeo.configuration;
 import com.github.difflib.UnifiedDiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiff;
 import com.github.difflib.patch.Patch;
-import io.lumeo.configuration.syntax.Mask;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.SecretMasker;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -15,10 +15,10 @@ public final class ConfigurationDiff {
   private ConfigurationDiff() {}
 
   /// Concatenates the files, each under its name.
-  public static String show(List<SourceText> sources) {
+  public static String show(List<ConfigFileText> sources) {
     var shown = new StringBuilder();
     for (var source : sources) {
-      shown.append("# %s\n".formatted(source.file())).append(Mask.text(source));
+      shown.append("# %s\n".formatted(source.file())).append(SecretMasker.mask(source));
       if (!source.text().endsWith("\n")) {
         shown.append('\n');
       }
@@ -31,10 +31,10 @@ public final class ConfigurationDiff {
   /// @param fromName the label of the old side, such as `version 3`
   /// @param toName the label of the new side
   public static String between(
-      String fromName, List<SourceText> from, String toName, List<SourceText> to) {
+      String fromName, List<ConfigFileText> from, String toName, List<ConfigFileText> to) {
     var diff = new StringBuilder();
     for (var file :
-        Stream.concat(from.stream(), to.stream()).map(SourceText::file).distinct().toList()) {
+        Stream.concat(from.stream(), to.stream()).map(ConfigFileText::file).distinct().toList()) {
       var old = find(from, file);
       var now = find(to, file);
       // The real lines are compared and the masked ones shown, so a changed secret is a changed
@@ -42,8 +42,8 @@ public final class ConfigurationDiff {
       var changes =
           new MyersDiff<String>()
               .computeDiff(old.text().lines().toList(), now.text().lines().toList(), null);
-      var shown = Mask.text(old).lines().toList();
-      var patch = Patch.generate(shown, Mask.text(now).lines().toList(), changes);
+      var shown = SecretMasker.mask(old).lines().toList();
+      var patch = Patch.generate(shown, SecretMasker.mask(now).lines().toList(), changes);
       UnifiedDiffUtils.generateUnifiedDiff(
               "%s (%s)".formatted(file, fromName),
               "%s (%s)".formatted(file, toName),
@@ -56,10 +56,10 @@ public final class ConfigurationDiff {
   }
 
   /// A file that one side lacks counts as empty.
-  private static SourceText find(List<SourceText> sources, String file) {
+  private static ConfigFileText find(List<ConfigFileText> sources, String file) {
     return sources.stream()
         .filter(source -> source.file().equals(file))
         .findFirst()
-        .orElse(new SourceText(file, ""));
+        .orElse(new ConfigFileText(file, ""));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.configuration;
 
 import io.lumeo.common.DurableFiles;
-import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.configuration.syntax.YamlText;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,9 +20,9 @@ import java.util.List;
 /// The configuration files on disk: the main file, followed by the files of the adjacent `conf.d`
 /// in name order.
 public final class ConfigurationDirectory {
-  private static final String MORE = "conf.d";
+  private static final String DROP_IN_DIRECTORY = "conf.d";
   private static final int MAX_FILES = 200;
-  private static final int MAX_BYTES = 4 * YamlText.MAX_CHARACTERS;
+  private static final int MAX_BYTES = 4 * BoundedYamlParser.MAX_CHARACTERS;
 
   private final Path main;
 
@@ -42,18 +42,18 @@ public final class ConfigurationDirectory {
   }
 
   /// Whether there is a main file at all.
-  boolean isThere() {
+  boolean exists() {
     return Files.exists(main, LinkOption.NOFOLLOW_LINKS);
   }
 
   /// Reads the files as they are now.
   ///
   /// @throws IOException if one cannot be read, or is not text
-  public List<SourceText> read() throws IOException {
-    var sources = new ArrayList<SourceText>();
+  public List<ConfigFileText> read() throws IOException {
+    var sources = new ArrayList<ConfigFileText>();
     sources.add(read(mainName(), main));
-    for (var file : more()) {
-      sources.add(read(MORE + "/" + file.getFileName(), file));
+    for (var file : dropInFiles()) {
+      sources.add(read(DROP_IN_DIRECTORY + "/" + file.getFileName(), file));
     }
     return List.copyOf(sources);
   }
@@ -62,14 +62,14 @@ public final class ConfigurationDirectory {
   /// removed.
   ///
   /// @throws IOException if one cannot be written; those before it are then new already
-  public void replace(List<SourceText> sources) throws IOException {
+  public void replace(List<ConfigFileText> sources) throws IOException {
     for (var source : sources) {
       var file = file(source);
-      if (!holds(file, source.text())) {
+      if (!hasContent(file, source.text())) {
         write(file, source.text());
       }
     }
-    for (var file : more()) {
+    for (var file : dropInFiles()) {
       if (sources.stream().noneMatch(source -> file(source).equals(file))) {
         Files.delete(file);
       }
@@ -80,12 +80,12 @@ public final class ConfigurationDirectory {
   ///
   /// @throws StorageSystemException if a directory is not writable
   /// @throws IOException if the current files cannot be read
-  public void checkReplaceable(List<SourceText> sources) throws StorageSystemException, IOException {
-    var changed = new ArrayList<>(more());
+  public void checkReplaceable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
+    var changed = new ArrayList<>(dropInFiles());
     for (var source : sources) {
       var file = file(source);
       changed.remove(file);
-      if (!holds(file, source.text())) {
+      if (!hasContent(file, source.text())) {
         changed.add(file);
       }
     }
@@ -100,27 +100,27 @@ public final class ConfigurationDirectory {
     }
   }
 
-  private Path file(SourceText source) {
+  private Path file(ConfigFileText source) {
     var name = source.file();
-    if (!name.startsWith(MORE + "/")) {
+    if (!name.startsWith(DROP_IN_DIRECTORY + "/")) {
       return main; // under whatever name it had when it was recorded
     }
-    var last = name.substring(MORE.length() + 1);
+    var last = name.substring(DROP_IN_DIRECTORY.length() + 1);
     if (last.contains("/") || !last.endsWith(".yaml")) {
       throw new IllegalArgumentException("'%s' is not a configuration file".formatted(name));
     }
-    return main.resolveSibling(MORE).resolve(last);
+    return main.resolveSibling(DROP_IN_DIRECTORY).resolve(last);
   }
 
-  private List<Path> more() throws IOException {
-    var directory = main.resolveSibling(MORE);
+  private List<Path> dropInFiles() throws IOException {
+    var directory = main.resolveSibling(DROP_IN_DIRECTORY);
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
     try (var entries = Files.list(directory)) {
       var files =
           entries
-              .filter(file -> isOne(String.valueOf(file.getFileName())))
+              .filter(file -> isConfigFile(String.valueOf(file.getFileName())))
               .sorted()
               .limit(MAX_FILES + 1)
               .toList();
@@ -131,11 +131,11 @@ public final class ConfigurationDirectory {
     }
   }
 
-  private static boolean isOne(String name) {
+  private static boolean isConfigFile(String name) {
     return name.endsWith(".yaml") && !name.startsWith(".");
   }
 
-  private static SourceText read(String name, Path file) throws IOException {
+  private static ConfigFileText read(String name, Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException("%s does not exist; specify the configuration file with --config".formatted(file));
     }
@@ -148,13 +148,13 @@ public final class ConfigurationDirectory {
         throw new IOException("%s is larger than %d bytes".formatted(file, MAX_BYTES));
       }
       var text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return new SourceText(name, text);
+      return new ConfigFileText(name, text);
     } catch (CharacterCodingException e) {
       throw new IOException("%s is not UTF-8 text".formatted(file), e);
     }
   }
 
-  private static boolean holds(Path file, String text) throws IOException {
+  private static boolean hasContent(Path file, String text) throws IOException {
     var bytes = text.getBytes(StandardCharsets.UTF_8);
     return Files.isRegularFile(file)
         && Files.size(file) == bytes.length

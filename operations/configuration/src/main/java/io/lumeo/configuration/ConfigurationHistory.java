@@ -1,9 +1,9 @@
 package io.lumeo.configuration;
 
 import io.lumeo.common.Sha256;
-import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.configuration.syntax.Words;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -39,7 +39,7 @@ public final class ConfigurationHistory {
           ) WITHOUT ROWID;
           """);
 
-  private final Database database;
+  private final StateDatabase database;
   private final InstantSource clock;
 
   /// One version of the configuration.
@@ -48,7 +48,7 @@ public final class ConfigurationHistory {
   /// @param hash SHA-256 of its files' names and texts, in hexadecimal
   public record Version(int number, Instant time, String author, String reason, String hash) {}
 
-  private ConfigurationHistory(Database database, InstantSource clock) {
+  private ConfigurationHistory(StateDatabase database, InstantSource clock) {
     this.database = database;
     this.clock = clock;
   }
@@ -56,27 +56,27 @@ public final class ConfigurationHistory {
   /// The history in a state file that is open for writing.
   ///
   /// @throws StateException if a newer program wrote it
-  public static ConfigurationHistory open(Database database, InstantSource clock)
+  public static ConfigurationHistory open(StateDatabase database, InstantSource clock)
       throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ConfigurationHistory(database, clock);
   }
 
   /// Returns whether the database contains a configuration history.
-  public static boolean isIn(Database database) {
-    return database.knows(COMPONENT);
+  public static boolean existsIn(StateDatabase database) {
+    return database.hasComponent(COMPONENT);
   }
 
   /// The history in a state file that may be open for reading only.
-  public static ConfigurationHistory view(Database database) {
+  public static ConfigurationHistory view(StateDatabase database) {
     return new ConfigurationHistory(database, InstantSource.system());
   }
 
   /// A configuration change with its author.
-  private record Change(String author, String reason) {}
+  private record Attribution(String author, String reason) {}
 
   /// Records the author of `sources` for the process that is about to apply them.
-  public void announce(List<SourceText> sources, String author, String reason) {
+  public void announce(List<ConfigFileText> sources, String author, String reason) {
     database.write(handle ->
         handle.execute(
             "INSERT INTO configuration_change VALUES (?, ?, ?) ON CONFLICT (hash)"
@@ -89,10 +89,10 @@ public final class ConfigurationHistory {
   /// Records `sources` as the current version, unless they already are.
   ///
   /// @param author unless another author was [announced][#announce] for them
-  public Version record(List<SourceText> sources, String author, String reason) {
+  public Version record(List<ConfigFileText> sources, String author, String reason) {
     var hash = hash(sources);
     return database.write(handle -> {
-      var change = announced(handle, hash).orElse(new Change(author, reason));
+      var change = announced(handle, hash).orElse(new Attribution(author, reason));
       handle.execute("DELETE FROM configuration_change");
       var last = versions(handle).stream().findFirst();
       if (last.isPresent() && last.get().hash().equals(hash)) {
@@ -103,10 +103,10 @@ public final class ConfigurationHistory {
     });
   }
 
-  private static Optional<Change> announced(Handle handle, String hash) {
+  private static Optional<Attribution> announced(Handle handle, String hash) {
     return handle
         .select("SELECT author, reason FROM configuration_change WHERE hash = ?", hash)
-        .map((row, context) -> new Change(row.getString("author"), row.getString("reason")))
+        .map((row, context) -> new Attribution(row.getString("author"), row.getString("reason")))
         .findOne();
   }
 
@@ -114,11 +114,11 @@ public final class ConfigurationHistory {
       Handle handle,
       int number,
       String hash,
-      List<SourceText> sources,
+      List<ConfigFileText> sources,
       String author,
       String reason) {
     var version =
-        new Version(number, clock.instant(), Words.shown(author), Words.shown(reason), hash);
+        new Version(number, clock.instant(), ConfigErrorText.sanitize(author), ConfigErrorText.sanitize(reason), hash);
     handle.execute(
         "INSERT INTO configuration_version VALUES (?, ?, ?, ?, ?)",
         number,
@@ -156,19 +156,19 @@ public final class ConfigurationHistory {
   }
 
   /// The files of a version, unmasked; empty if there is no such version.
-  public Optional<List<SourceText>> sources(int number) {
-    List<SourceText> found =
+  public Optional<List<ConfigFileText>> sources(int number) {
+    List<ConfigFileText> found =
         database.read(handle ->
             handle
                 .select(
                     "SELECT file, text FROM configuration_file WHERE version = ? ORDER BY position",
                     number)
-                .map((row, context) -> new SourceText(row.getString("file"), row.getString("text")))
+                .map((row, context) -> new ConfigFileText(row.getString("file"), row.getString("text")))
                 .list());
     return found.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(found));
   }
 
-  private static String hash(List<SourceText> sources) {
+  private static String hash(List<ConfigFileText> sources) {
     var all = new StringBuilder();
     // A zero ends each part, so that no two lists of files give the same bytes.
     sources.forEach(source -> all.append(source.file() + "\0" + source.text() + "\0"));

@@ -1,12 +1,12 @@
 package io.lumeo.configuration;
 
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.configuration.syntax.Place;
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.configuration.syntax.Words;
-import io.lumeo.configuration.syntax.Yaml;
-import io.lumeo.configuration.syntax.YamlText;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.SourcePosition;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.YamlNode;
+import io.lumeo.configuration.syntax.BoundedYamlParser;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,52 +20,52 @@ public final class ConfigurationReader {
 
   /// Parses the files in order. Lists are concatenated and mappings are merged; any other key
   /// defined in two files is an error.
-  public ReadResult read(List<SourceText> sources) {
+  public ConfigParseResult read(List<ConfigFileText> sources) {
     return read(sources, () -> false);
   }
 
   /// Parses the files, and stops with an error once `cancelled` returns true.
-  public ReadResult read(List<SourceText> sources, BooleanSupplier cancelled) {
-    var mistakes = new ArrayList<Mistake>();
-    var whole =
+  public ConfigParseResult read(List<ConfigFileText> sources, BooleanSupplier cancelled) {
+    var errors = new ArrayList<ConfigError>();
+    var merged =
         sources.stream()
-            .flatMap(source -> YamlText.parse(source, mistakes).stream())
-            .reduce((first, second) -> merge(first, second, mistakes))
-            .orElse(Yaml.Mapping.EMPTY);
-    var reading = new Reading(mistakes, cancelled);
+            .flatMap(source -> BoundedYamlParser.parse(source, errors).stream())
+            .reduce((first, second) -> merge(first, second, errors))
+            .orElse(YamlNode.Mapping.EMPTY);
+    var context = new ConfigParseContext(errors, cancelled);
     try {
-      var configuration = Configuration.SECTION.read(whole, "", reading);
-      reading.end();
-      if (mistakes.isEmpty()) {
-        return new ReadResult.Valid(configuration.orElseThrow());
+      var configuration = Configuration.SECTION.read(merged, "", context);
+      context.runDeferredChecks();
+      if (errors.isEmpty()) {
+        return new ConfigParseResult.Valid(configuration.orElseThrow());
       }
-    } catch (Reading.Abandoned e) {
-      mistakes.add(Place.start(whole.place().file()).mistake("", String.valueOf(e.getMessage())));
+    } catch (ConfigParseContext.ParseAbortedException e) {
+      errors.add(SourcePosition.start(merged.position().file()).error("", String.valueOf(e.getMessage())));
     }
-    return new ReadResult.Refused(mistakes.stream().distinct().sorted().toList());
+    return new ConfigParseResult.Invalid(errors.stream().distinct().sorted().toList());
   }
 
-  private static Yaml.Mapping merge(
-      Yaml.Mapping first, Yaml.Mapping second, List<Mistake> mistakes) {
-    var entries = new LinkedHashMap<String, Yaml.Entry>();
+  private static YamlNode.Mapping merge(
+      YamlNode.Mapping first, YamlNode.Mapping second, List<ConfigError> errors) {
+    var entries = new LinkedHashMap<String, YamlNode.Entry>();
     Stream.concat(first.entries().stream(), second.entries().stream())
-        .forEach(entry -> entries.merge(entry.key(), entry, (a, b) -> merge(a, b, mistakes)));
-    return new Yaml.Mapping(first.place(), List.copyOf(entries.values()));
+        .forEach(entry -> entries.merge(entry.key(), entry, (a, b) -> merge(a, b, errors)));
+    return new YamlNode.Mapping(first.position(), List.copyOf(entries.values()));
   }
 
-  private static Yaml.Entry merge(Yaml.Entry first, Yaml.Entry second, List<Mistake> mistakes) {
+  private static YamlNode.Entry merge(YamlNode.Entry first, YamlNode.Entry second, List<ConfigError> errors) {
     var value = first.value();
-    if (value instanceof Yaml.Sequence head && second.value() instanceof Yaml.Sequence tail) {
+    if (value instanceof YamlNode.Sequence head && second.value() instanceof YamlNode.Sequence tail) {
       var items = Stream.concat(head.items().stream(), tail.items().stream());
-      value = new Yaml.Sequence(head.place(), items.toList());
-    } else if (value instanceof Yaml.Mapping one && second.value() instanceof Yaml.Mapping other) {
-      value = merge(one, other, mistakes);
+      value = new YamlNode.Sequence(head.position(), items.toList());
+    } else if (value instanceof YamlNode.Mapping one && second.value() instanceof YamlNode.Mapping other) {
+      value = merge(one, other, errors);
     } else {
-      var key = Words.shown(second.key());
+      var key = ConfigErrorText.sanitize(second.key());
       var message =
-          "duplicate key '%s': already defined at %s".formatted(key, first.place());
-      mistakes.add(second.place().mistake(key, message));
+          "duplicate key '%s': already defined at %s".formatted(key, first.position());
+      errors.add(second.position().error(key, message));
     }
-    return new Yaml.Entry(first.place(), first.key(), value);
+    return new YamlNode.Entry(first.position(), first.key(), value);
   }
 }

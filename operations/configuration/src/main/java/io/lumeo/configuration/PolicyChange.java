@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-import io.lumeo.configuration.settings.Selector;
+import io.lumeo.configuration.settings.VolumeSelector;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param keep the number of latest snapshots to keep; replaces the per-period counts
 /// @param retention counts by their keys under `retention:`, such as `daily`
 public record PolicyChange(
-    List<Selector> volumes,
+    List<VolumeSelector> volumes,
     @Nullable String schedule,
     @Nullable String zone,
     @Nullable String title,

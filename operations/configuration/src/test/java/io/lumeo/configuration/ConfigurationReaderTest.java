@@ -3,30 +3,30 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Rule;
-import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.channel.Channel;
+import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.configuration.settings.Hook;
+import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ListenAddress;
-import io.lumeo.configuration.settings.ProviderSettings;
+import io.lumeo.configuration.settings.OidcSettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
-import io.lumeo.configuration.settings.TimetableSettings;
+import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.configuration.settings.TrashSettings;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.WrongValue;
-import io.lumeo.configuration.syntax.YamlText;
-import io.lumeo.policies.Amount;
-import io.lumeo.policies.Bucket;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.InvalidConfigValueException;
+import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.GrowthRule;
-import io.lumeo.policies.MinimumFree;
+import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -61,27 +61,27 @@ class ConfigurationReaderTest {
             - %s
       """;
 
-  private static List<String> mistakesOfCopies(String copies) {
-    return Sample.mistakes(TWO_HOSTS.formatted(copies));
+  private static List<String> copyErrors(String copies) {
+    return SampleConfig.errors(TWO_HOSTS.formatted(copies));
   }
 
   @Test
-  void copiesGoToAnotherPoolOfAHostThatThereIs() {
-    assertThat(mistakesOfCopies("{to: backup, pool: vg1/copies}")).isEmpty();
-    assertThat(mistakesOfCopies("{to: images}")).isEmpty();
-    assertThat(mistakesOfCopies("{to: backups, pool: vg1/copies}"))
+  void destinationMustBeAnotherPoolOfKnownHost() {
+    assertThat(copyErrors("{to: backup, pool: vg1/copies}")).isEmpty();
+    assertThat(copyErrors("{to: images}")).isEmpty();
+    assertThat(copyErrors("{to: backups, pool: vg1/copies}"))
         .containsExactly(
             "10:14: policies[homes].copies[0].to: unknown host 'backups'; did you mean 'backup'?");
-    assertThat(mistakesOfCopies("{to: backup, pool: a/b/c}"))
+    assertThat(copyErrors("{to: backup, pool: a/b/c}"))
         .singleElement()
         .asString()
         .startsWith("10:28: policies[homes].copies[0].pool: ")
         .contains("is not a thin pool, such as vg0/thin");
-    assertThat(mistakesOfCopies("{to: backup}")).isEmpty();
-    assertThat(mistakesOfCopies("{to: backup, pool: copies}")).isEmpty();
-    assertThat(mistakesOfCopies("{to: alpha, pool: vg0/thin}")).isEmpty();
+    assertThat(copyErrors("{to: backup}")).isEmpty();
+    assertThat(copyErrors("{to: backup, pool: copies}")).isEmpty();
+    assertThat(copyErrors("{to: alpha, pool: vg0/thin}")).isEmpty();
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 TWO_HOSTS
                     .formatted("{to: alpha, pool: vg0/thin}")
                     .replace("pool: vg0}", "pool: thin}")))
@@ -91,10 +91,10 @@ class ConfigurationReaderTest {
         .endsWith(
             "also holds the policy's volumes, so one failure would destroy both; choose"
                 + " another pool");
-    assertThat(mistakesOfCopies("{to: backup, pool: vg1/a}\n      - {to: backup, pool: vg1/b}"))
+    assertThat(copyErrors("{to: backup, pool: vg1/a}\n      - {to: backup, pool: vg1/b}"))
         .containsExactly("11:9: policies[homes].copies[1]: duplicate destination 'backup'");
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 TWO_HOSTS.formatted("{to: backup, pool: vg1/a}").replace("homes", "h".repeat(60))))
         .singleElement()
         .asString()
@@ -102,8 +102,8 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void theExampleSaysWhatItsCommentsSay() throws IOException {
-    var read = Sample.valid(Sample.example());
+  void parsesExample() throws IOException {
+    var read = SampleConfig.valid(SampleConfig.example());
     assertThat(read.state()).isEqualTo(Path.of("/var/lib/lumeo"));
     assertThat(read.audit().anchor()).contains(Path.of("/mnt/other/lumeo.anchor"));
     assertThat(read.audit().rotateAtBytes()).isEqualTo(64L << 20);
@@ -124,25 +124,25 @@ class ConfigurationReaderTest {
     assertThat(databases.together()).isTrue();
     assertThat(databases.timetable())
         .isEqualTo(
-            new TimetableSettings(
+            new ScheduleSettings(
                 "15 * * * *",
                 ZoneId.of("Europe/Berlin"),
                 Duration.ofMinutes(2),
                 Optional.of(Duration.ofMinutes(30))));
-    assertThat(databases.retention().count(Bucket.HOUR)).isEqualTo(24);
-    assertThat(databases.retention().ceiling()).isEqualTo(200);
+    assertThat(databases.retention().count(RetentionPeriod.HOUR)).isEqualTo(24);
+    assertThat(databases.retention().limit()).isEqualTo(200);
     assertThat(databases.snapshot().kind()).isEqualTo(SnapshotSettings.Kind.THIN);
     assertThat(databases.minimumFree())
-        .contains(new MinimumFree(new Amount.Percent(10), MinimumFree.Action.DELETE_OLDEST));
+        .contains(new MinFreeSpaceRule(new SizeOrPercent.Percent(10), MinFreeSpaceRule.Action.DELETE_OLDEST));
     assertThat(databases.before())
         .containsExactly(
-            new Hook(List.of("/usr/local/bin/pg-checkpoint", "main"), Duration.ofSeconds(20)));
+            new CommandHook(List.of("/usr/local/bin/pg-checkpoint", "main"), Duration.ofSeconds(20)));
     assertThat(databases.verification().orElseThrow().sentinels())
         .containsExactly(Path.of("/PG_VERSION"));
     var copies = databases.copies().getFirst();
     assertThat(copies.id()).isEqualTo("databases.on.backup");
     assertThat(copies.pool()).contains("vg1/copies");
-    assertThat(copies.retention().count(Bucket.DAY)).isEqualTo(30);
+    assertThat(copies.retention().count(RetentionPeriod.DAY)).isEqualTo(30);
     assertThat(copies.maximumAge()).isEqualTo(Duration.ofDays(2));
     assertThat(read.policyIds()).contains("databases", "databases.on.backup");
     assertThat(read.policiesOn("backup")).hasSize(read.policies().size() + 1);
@@ -157,26 +157,26 @@ class ConfigurationReaderTest {
         .isEqualTo(
             new SnapshotSettings(
                 SnapshotSettings.Kind.CLASSIC,
-                Optional.of(new Amount.Percent(20)),
-                Optional.of(new Amount.Percent(50)),
+                Optional.of(new SizeOrPercent.Percent(20)),
+                Optional.of(new SizeOrPercent.Percent(50)),
                 2,
                 false,
                 true));
-    assertThat(read.trash()).isEqualTo(TrashSettings.standard());
+    assertThat(read.trash()).isEqualTo(TrashSettings.defaults());
     assertThat(root.retention().last()).isOne();
     assertThat(root.retention().minimum()).isOne();
 
     var growth = read.growth();
     assertThat(growth.getFirst().target())
-        .isEqualTo(new GrowthSettings.Pools(new Glob("vg0/thin")));
+        .isEqualTo(new GrowthSettings.PoolTarget(new Glob("vg0/thin")));
     assertThat(growth.getFirst().maximumBytes()).contains(2L << 40);
     assertThat(growth.getFirst().leadTime()).isEqualTo(Duration.ofDays(3));
     assertThat(growth.getFirst().metadata().orElseThrow().thresholdPercent()).isEqualTo(70);
     assertThat(growth.get(1).target())
         .isEqualTo(
-            new GrowthSettings.Volumes(
+            new GrowthSettings.VolumeTarget(
                 new Glob("vg0/home"),
-                GrowthSettings.FileSystem.GROW,
+                GrowthSettings.FileSystemAction.GROW,
                 Optional.of(Path.of("/home"))));
     assertThat(growth.get(2).mode()).isEqualTo(GrowthRule.Mode.DELEGATE);
 
@@ -184,17 +184,17 @@ class ConfigurationReaderTest {
     assertThat(read.monitors().limits().getFirst().latency()).contains(Duration.ofMillis(20));
     assertThat(read.alerts().rules())
         .contains(
-            Rules.of(ProblemCode.POOL_FULL_SOON)
-                .withSteps(List.of(new Rule.Step(Severity.WARNING, 14 * 86_400))));
+            BuiltInAlertRules.of(ProblemCode.POOL_FULL_SOON)
+                .withSteps(List.of(new AlertRule.Step(Severity.WARNING, 14 * 86_400))));
     assertThat(read.alerts().silences().getFirst().until())
         .isEqualTo(Instant.parse("2026-12-27T06:00:00Z"));
     assertThat(read.channels())
-        .extracting(Channel::name)
+        .extracting(NotificationChannel::name)
         .containsExactly("team", "on-call", "prometheus", "pager");
     assertThat(((SmtpChannel) read.channels().getFirst()).port()).isEqualTo(587);
     assertThat(read.reports().getFirst().content())
         .containsExactly(
-            ReportSettings.Content.ATTENTION,
+            ReportSettings.Content.PROBLEMS,
             ReportSettings.Content.SIZES,
             ReportSettings.Content.GROWTH,
             ReportSettings.Content.FORECASTS,
@@ -204,14 +204,14 @@ class ConfigurationReaderTest {
   @Test
   void everyRuleOfTheTableCanBeNamedAndKeepsItsDefaults() {
     var all = ProblemCode.alerts().stream().map(code -> code.id() + ": {enabled: true}").toList();
-    assertThat(Sample.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
+    assertThat(SampleConfig.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
         .isEqualTo(AlertSettings.defaults());
   }
 
   @Test
-  void whatIsNotSaidHasItsDefault() {
+  void omittedKeysUseDefaults() {
     for (var empty : List.of("", "# nothing\n", "hosts: []\n")) {
-      var read = Sample.valid(empty);
+      var read = SampleConfig.valid(empty);
       assertThat(read.state()).isEqualTo(Path.of("/var/lib/lumeo"));
       assertThat(read.monitors().pollInterval()).isEqualTo(Duration.ofSeconds(15));
       assertThat(read.monitors().iopsDropPercent()).isEqualTo(50);
@@ -220,18 +220,18 @@ class ConfigurationReaderTest {
       assertThat(read.alerts()).isEqualTo(AlertSettings.defaults());
     }
     var policy =
-        Sample.valid("policies: [{id: p, volumes: [{name: home}], schedule: '@daily'}]")
+        SampleConfig.valid("policies: [{id: p, volumes: [{name: home}], schedule: '@daily'}]")
             .policies()
             .getFirst();
     assertThat(policy.retention())
-        .isEqualTo(RetentionPolicy.standard(policy.id()).in(ZoneId.of("UTC")));
+        .isEqualTo(RetentionPolicy.defaults(policy.id()).withZone(ZoneId.of("UTC")));
     assertThat(policy.timetable().zone()).isEqualTo(ZoneId.of("UTC"));
   }
 
   @Test
-  void everyMistakeIsFoundAtOnceAndWhereItIs() {
+  void reportsAllErrorsWithPositions() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 state: var/lib
                 host:
@@ -297,27 +297,27 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void theColumnOfAScheduleIsThatOfItsMistake() {
+  void reportsColumnOfScheduleError() {
     var policy = "policies: [{id: p, volumes: [{name: a}], schedule: %s}]\n";
-    assertThat(Sample.mistakes(policy.formatted("1 2 ! 4 5")))
+    assertThat(SampleConfig.errors(policy.formatted("1 2 ! 4 5")))
         .singleElement()
         .asString()
         .startsWith("1:56: policies[p].schedule");
-    assertThat(Sample.mistakes(policy.formatted("'1 2 ! 4 5'")))
+    assertThat(SampleConfig.errors(policy.formatted("'1 2 ! 4 5'")))
         .singleElement()
         .asString()
         .startsWith("1:57: ");
     // Where an escape moves the characters, it is that of the value.
-    assertThat(Sample.mistakes(policy.formatted("\"1\\x202 ! 4 5\"")))
+    assertThat(SampleConfig.errors(policy.formatted("\"1\\x202 ! 4 5\"")))
         .singleElement()
         .asString()
         .startsWith("1:52: ");
   }
 
   @Test
-  void contradictionsAreMistakes() {
+  void rejectsConflictingSettings() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 hosts: [{name: a, kind: lvm}]
                 growth:
@@ -383,23 +383,23 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void oneLineSaysThatTheStateIsInPostgresql() throws IOException {
-    var secrets = new Secrets(name -> Optional.of("value of " + name));
-    assertThat(Sample.valid("state: /s").statePlace(secrets))
+  void parsesPostgresUrl() throws IOException {
+    var secrets = new SecretReader(name -> Optional.of("value of " + name));
+    assertThat(SampleConfig.valid("state: /s").stateLocation(secrets))
         .isEqualTo(new SqliteFile(Path.of("/s/state.db")));
 
     var line = "{state: /s, database: 'postgresql://lumeo@db/state?sslmode=require'";
-    var place = (PostgresDatabase) Sample.valid(line + "}").statePlace(secrets);
+    var place = (PostgresDatabase) SampleConfig.valid(line + "}").stateLocation(secrets);
     assertThat(place).hasToString("postgresql://lumeo@db/state");
     assertThat(place.address().options()).containsEntry("sslmode", "require");
     assertThat(place.formerFile()).isEqualTo(Path.of("/s/state.db"));
     assertThat(place.password().read()).isEmpty();
     place =
-        (PostgresDatabase) Sample.valid(line + ", databasePassword: env:PG}").statePlace(secrets);
+        (PostgresDatabase) SampleConfig.valid(line + ", databasePassword: env:PG}").stateLocation(secrets);
     assertThat(place.password().read()).contains("value of PG");
 
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 "{database: 'postgresql://lumeo:hunter2@db/state', databasePassword: env:A,"
                     + " databasePasswordFile: /b}"))
         .containsExactly(
@@ -407,13 +407,13 @@ class ConfigurationReaderTest {
                 + " other users could read it",
             "1:76: databasePasswordFile: only one of 'databasePassword',"
                 + " 'databasePasswordFile' is allowed; 'databasePassword' is already set");
-    assertThat(Sample.mistakes("databasePassword: env:A"))
+    assertThat(SampleConfig.errors("databasePassword: env:A"))
         .containsExactly("1:1: databasePassword: requires 'database'");
   }
 
   @Test
-  void theServerIsAtHomeUnlessItIsToldOtherwise() {
-    assertThat(Sample.valid("").server())
+  void serverDefaultsToLoopback() {
+    assertThat(SampleConfig.valid("").server())
         .isEqualTo(
             new ServerSettings(
                 new ListenAddress("127.0.0.1", 9000),
@@ -422,9 +422,9 @@ class ConfigurationReaderTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
-    assertThat(Sample.valid("server: {}").server()).isEqualTo(Sample.valid("").server());
+    assertThat(SampleConfig.valid("server: {}").server()).isEqualTo(SampleConfig.valid("").server());
     var told =
-        Sample.valid(
+        SampleConfig.valid(
                 """
                 server:
                   listen: '[2001:db8::1]:443'
@@ -445,15 +445,15 @@ class ConfigurationReaderTest {
                 Optional.of(
                     new ServerSettings.ServedPool(
                         Path.of("/srv/p"),
-                        new ServerSettings.OpenNbd(new ListenAddress("localhost", 10809)),
+                        new ServerSettings.TcpNbd(new ListenAddress("localhost", 10809)),
                         Optional.of(Path.of("/run/nbd"))))));
     assertThat(told.listen()).hasToString("[2001:db8::1]:443");
   }
 
   @Test
-  void aProviderVouchesForGroups() {
+  void parsesOidcProvider() {
     var told =
-        Sample.valid(
+        SampleConfig.valid(
                 """
                 server:
                   oidc:
@@ -469,21 +469,21 @@ class ConfigurationReaderTest {
 
     assertThat(told)
         .contains(
-            new ProviderSettings(
+            new OidcSettings(
                 "Example",
                 URI.create("https://login.example.com/"),
                 "lumeo",
                 Optional.of(new SecretSource.InEnvironment("LUMEO_OIDC")),
                 Optional.of(Path.of("/etc/ssl/house.pem")),
                 List.of("profile", "email"),
-                new ProviderSettings.Roles(
+                new OidcSettings.RoleMapping(
                     "realm_access.roles", List.of(), List.of("storage", "db admins"), List.of())));
   }
 
   @Test
-  void aProviderThatCannotBeTrustedOrLetsNobodyInIsAMistake() {
+  void rejectsInsecureOrRolelessProvider() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 server:
                   oidc:
@@ -494,18 +494,18 @@ class ConfigurationReaderTest {
                     secretFile: /s
                     roles: {claim: groups}
                 """))
-        .anySatisfy(mistake ->
-            assertThat(mistake)
+        .anySatisfy(error ->
+            assertThat(error)
                 .startsWith("4:5: server.oidc.issuer: http://login.example.com is not protected"))
-        .anySatisfy(mistake -> assertThat(mistake).startsWith("6:13: server.oidc.secret: "))
+        .anySatisfy(error -> assertThat(error).startsWith("6:13: server.oidc.secret: "))
         .anySatisfy(
-            mistake -> assertThat(mistake).startsWith("7:5: server.oidc.secretFile: only one of"))
+            error -> assertThat(error).startsWith("7:5: server.oidc.secretFile: only one of"))
         .anySatisfy(
-            mistake -> assertThat(mistake).startsWith("8:12: server.oidc.roles: must assign a role"))
+            error -> assertThat(error).startsWith("8:12: server.oidc.roles: must assign a role"))
         .hasSize(4)
-        .noneMatch(mistake -> mistake.contains("hunter2"));
+        .noneMatch(error -> error.contains("hunter2"));
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 "server: {oidc: {name: a, issuer: 'http://localhost:8080', client: b, roles:"
                     + " {viewer: [c]}}}"))
         .isEmpty();
@@ -514,7 +514,7 @@ class ConfigurationReaderTest {
   @Test
   void theServerIsNotOpenToOthersWithoutTls() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 server:
                   listen: 0.0.0.0:9000
@@ -528,19 +528,19 @@ class ConfigurationReaderTest {
                 + " PEM format",
             "3:26: server.pool.nbd: 192.0.2.1:10809 is reachable from other machines, and"
                 + " NBD has no authentication; use 127.0.0.1");
-    assertThat(Sample.mistakes("server: {listen: '0.0.0.0:9000'}"))
+    assertThat(SampleConfig.errors("server: {listen: '0.0.0.0:9000'}"))
         .containsExactly(
             "1:10: server.listen: 0.0.0.0:9000 is reachable from other machines, and"
                 + " passwords would be sent unencrypted; configure 'tls', or listen on 127.0.0.1");
-    assertThat(Sample.mistakes("server: {listen: '127.0.0.1:70000'}"))
+    assertThat(SampleConfig.errors("server: {listen: '127.0.0.1:70000'}"))
         .containsExactly(
             "1:29: server.listen: '127.0.0.1:70000' has an invalid port: the maximum is 65535");
   }
 
   @Test
-  void whatIsLeftToLvmIsWhatLvmCanDo() {
+  void delegatedRulesAreLimitedToLvmFeatures() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 growth:
                   - {name: a, pool: vg0/a, mode: delegate, threshold: 40%, step: 10GiB}
@@ -553,9 +553,9 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void channelsAreCheckedForWhatTheyCanDo() {
+  void validatesChannels() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 channels:
                   - {name: am, kind: alertmanager, url: 'ftp://x'}
@@ -600,7 +600,7 @@ class ConfigurationReaderTest {
   void filesOfConfDAreAddedAndMayNotContradict() {
     var main = "state: /a\nhosts: [{name: a, kind: lvm}]\nmonitors: {pollInterval: 5s}\n";
     var read =
-        Sample.valid(
+        SampleConfig.valid(
             main,
             "hosts: [{name: b, kind: lvm}]\nmonitors: {latency: 50ms}\n",
             "trim: [{name: t, volumes: [{host: b}], schedule: '@daily'}]\n");
@@ -609,7 +609,7 @@ class ConfigurationReaderTest {
     assertThat(read.monitors().latency()).isEqualTo(Duration.ofMillis(50));
 
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 main,
                 "state: /a\nhosts: [{name: a, kind: lvm}]\nmonitors: {pollInterval: 5s}\n",
                 "hosts: {a: lvm}\n"))
@@ -623,19 +623,19 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void valuesAreReadWithTheirUnits() throws WrongValue {
-    assertThat(Scalars.size("1.5TiB")).isEqualTo(3L << 39);
-    assertThat(Scalars.size("4096B")).isEqualTo(4096);
-    assertThat(Scalars.size("10 GiB")).isEqualTo(10L << 30);
-    assertThat(Scalars.size("10G")).isEqualTo(10L << 30);
-    assertThat(Scalars.duration("1h30m")).isEqualTo(Duration.ofMinutes(90));
-    assertThat(Scalars.duration("2w")).isEqualTo(Duration.ofDays(14));
-    assertThat(Scalars.duration("250ms")).isEqualTo(Duration.ofMillis(250));
+  void valuesAreReadWithTheirUnits() throws InvalidConfigValueException {
+    assertThat(ConfigTypes.size("1.5TiB")).isEqualTo(3L << 39);
+    assertThat(ConfigTypes.size("4096B")).isEqualTo(4096);
+    assertThat(ConfigTypes.size("10 GiB")).isEqualTo(10L << 30);
+    assertThat(ConfigTypes.size("10G")).isEqualTo(10L << 30);
+    assertThat(ConfigTypes.duration("1h30m")).isEqualTo(Duration.ofMinutes(90));
+    assertThat(ConfigTypes.duration("2w")).isEqualTo(Duration.ofDays(14));
+    assertThat(ConfigTypes.duration("250ms")).isEqualTo(Duration.ofMillis(250));
     for (var duration : List.of("0s", "90s", "2m", "3h", "4d", "1500ms")) {
-      assertThat(UnitFormat.format(Scalars.duration(duration))).isEqualTo(duration);
+      assertThat(UnitFormat.format(ConfigTypes.duration(duration))).isEqualTo(duration);
     }
     for (var wrong : List.of("9E", "1.0000001B", "5X", "5XiB", "x", "9999999999EiB", "5")) {
-      assertThat(Sample.mistakes("audit: {rotateAt: '%s'}".formatted(wrong)))
+      assertThat(SampleConfig.errors("audit: {rotateAt: '%s'}".formatted(wrong)))
           .as(wrong)
           .singleElement()
           .asString()
@@ -644,9 +644,9 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void wrongTypesSayWhatTheyAre() {
+  void reportsTypeMismatches() {
     assertThat(
-            Sample.mistakes(
+            SampleConfig.errors(
                 """
                 state:
                 hosts:
@@ -695,32 +695,32 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void whatIsNotYamlIsRefusedWhereItBreaks() {
-    assertThat(Sample.mistakes("hosts:\n  - name: 'a\n"))
+  void reportsPositionOfInvalidYaml() {
+    assertThat(SampleConfig.errors("hosts:\n  - name: 'a\n"))
         .singleElement()
         .asString()
         .startsWith("3:1: invalid YAML: ");
-    assertThat(Sample.mistakes("hosts:\n\t- name: a\n"))
+    assertThat(SampleConfig.errors("hosts:\n\t- name: a\n"))
         .containsExactly(
             "2:1: invalid YAML: tabs are not allowed here; indent with spaces");
-    assertThat(Sample.mistakes("- a\n"))
+    assertThat(SampleConfig.errors("- a\n"))
         .containsExactly("1:1: expected keys such as 'hosts:' but found a list");
-    assertThat(Sample.mistakes("state: /a\n---\nstate: /b\n"))
+    assertThat(SampleConfig.errors("state: /a\n---\nstate: /b\n"))
         .containsExactly("2:1: only one YAML document is allowed; move this one to a file in conf.d");
-    assertThat(Sample.mistakes("state: !!binary aGk=\n"))
+    assertThat(SampleConfig.errors("state: !!binary aGk=\n"))
         .contains("1:8: unsupported tag 'tag:yaml.org,2002:binary'");
-    assertThat(Sample.mistakes("[a]: b\n")).contains("1:1: a key must be a scalar");
-    assertThat(Sample.mistakes("state: *nobody\n")).singleElement().asString().contains("invalid YAML");
-    assertThat(Sample.mistakes("state: \u0007\n")).singleElement().asString().contains("invalid YAML");
+    assertThat(SampleConfig.errors("[a]: b\n")).contains("1:1: a key must be a scalar");
+    assertThat(SampleConfig.errors("state: *nobody\n")).singleElement().asString().contains("invalid YAML");
+    assertThat(SampleConfig.errors("state: \u0007\n")).singleElement().asString().contains("invalid YAML");
   }
 
   @Test
   void aHostileFileCostsLittle() {
-    assertThat(Sample.mistakes("state: " + "[".repeat(100_000)))
+    assertThat(SampleConfig.errors("state: " + "[".repeat(100_000)))
         .singleElement()
         .asString()
         .contains("is nested deeper than 16 levels");
-    assertThat(Sample.mistakes("#" + "x".repeat(YamlText.MAX_CHARACTERS)))
+    assertThat(SampleConfig.errors("#" + "x".repeat(BoundedYamlParser.MAX_CHARACTERS)))
         .containsExactly("1:1: is larger than 1048576 characters; split it into files in conf.d");
     var bomb = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
     for (int i = 1; i < 12; i++) {
@@ -728,16 +728,16 @@ class ConfigurationReaderTest {
           .append("*a%d, ".formatted(i - 1).repeat(10))
           .append("]\n");
     }
-    assertThat(Sample.mistakes(bomb.toString()))
-        .filteredOn(mistake -> mistake.contains("has too many values"))
+    assertThat(SampleConfig.errors(bomb.toString()))
+        .filteredOn(error -> error.contains("has too many values"))
         .hasSize(1);
-    assertThat(Sample.mistakes("hosts: &a [*a]\n"))
-        .anyMatch(mistake -> mistake.contains("circular aliases"));
+    assertThat(SampleConfig.errors("hosts: &a [*a]\n"))
+        .anyMatch(error -> error.contains("circular aliases"));
   }
 
   /// Rule counts add up, and a policy stops at its limit.
   @Test
-  void rulesThatTogetherKeepMoreThanTheCeilingAreAMistake() {
+  void rejectsRetentionAboveLimit() {
     var policy =
         """
         policies:
@@ -746,41 +746,41 @@ class ConfigurationReaderTest {
             schedule: "@daily"
             retention: {%s}
         """;
-    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 23")))
+    assertThat(SampleConfig.errors(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 23")))
         .containsExactly(
             "5:51: policies[p].retention.limit: the rules keep up to 23 in total, but the"
                 + " snapshot limit is 23; raise the limit above 23");
-    assertThat(Sample.mistakes(policy.formatted("daily: 600, hourly: 600")))
+    assertThat(SampleConfig.errors(policy.formatted("daily: 600, hourly: 600")))
         .containsExactly(
             "5:16: policies[p].retention.limit: the rules keep up to 1216 in total, but"
                 + " the snapshot limit is 1000; raise the limit above 1216");
-    assertThat(Sample.mistakes(policy.formatted("within: 0s")))
+    assertThat(SampleConfig.errors(policy.formatted("within: 0s")))
         .singleElement()
         .asString()
         .endsWith("within: '0s' must be greater than 0");
-    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 24")))
+    assertThat(SampleConfig.errors(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 24")))
         .isEmpty();
   }
 
   @Test
-  void howLongSomethingStaysInTheTrashIsBounded() {
-    assertThat(Sample.mistakes("trash: {thin: 2y, classic: -1m, old: 1d}"))
+  void trashRetentionIsBounded() {
+    assertThat(SampleConfig.errors("trash: {thin: 2y, classic: -1m, old: 1d}"))
         .hasSize(3)
-        .anyMatch(mistake -> mistake.contains("trash.old: unknown key"));
-    assertThat(Sample.mistakes("trash: {thin: 30d, classic: 0s}")).isEmpty();
+        .anyMatch(error -> error.contains("trash.old: unknown key"));
+    assertThat(SampleConfig.errors("trash: {thin: 30d, classic: 0s}")).isEmpty();
   }
 
   @Test
-  void anAliasIsReadAsWhatItStandsFor() {
+  void expandsAliases() {
     var read =
-        Sample.valid(
+        SampleConfig.valid(
             """
             policies:
               - {id: a, volumes: &homes [{name: home}], schedule: '@daily'}
               - {id: b, volumes: *homes, schedule: '@weekly'}
             """);
     assertThat(read.policies().get(1).volumes()).isEqualTo(read.policies().get(0).volumes());
-    assertThat(Sample.mistakes("monitors: {<<: {latency: 1s}}"))
+    assertThat(SampleConfig.errors("monitors: {<<: {latency: 1s}}"))
         .singleElement()
         .asString()
         .startsWith("1:12: monitors.<<: unknown key");
@@ -789,7 +789,7 @@ class ConfigurationReaderTest {
   /// Truncated or corrupt input yields errors, never an exception.
   @SeededTest(seeds = 40)
   void noTextBreaksTheReader(Random random) throws IOException {
-    var text = new StringBuilder(Sample.example());
+    var text = new StringBuilder(SampleConfig.example());
     for (int i = 0; i < 1 + random.nextInt(10); i++) {
       var at = random.nextInt(text.length());
       switch (random.nextInt(4)) {
@@ -803,8 +803,8 @@ class ConfigurationReaderTest {
         }
       }
     }
-    for (var mistake : Sample.mistakes(text.toString())) {
-      assertThat(mistake).doesNotContain("\n");
+    for (var error : SampleConfig.errors(text.toString())) {
+      assertThat(error).doesNotContain("\n");
     }
   }
 }

@@ -41,12 +41,12 @@ class ConfigurationSchemaTest {
   }
 
   @Test
-  void theExampleIsRightByTheSchema() throws IOException {
-    assertThat(flaws(load(Sample.example()))).isEmpty();
+  void exampleMatchesSchema() throws IOException {
+    assertThat(flaws(load(SampleConfig.example()))).isEmpty();
   }
 
   @Test
-  void theSchemaIsOneItself() {
+  void schemaIsValid() {
     var dialect =
         SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
             .getSchema(
@@ -104,20 +104,20 @@ class ConfigurationSchemaTest {
         "server: {oidc: {name: a, issuer: 'ldap://x', client: b, roles: {viewer: [c]}}}",
         "server: {oidc: {name: a, issuer: 'https://x', client: b, roles: {owner: [c]}}}",
       })
-  void whatTheParserRefusesByItsFormTheSchemaDoesToo(String yaml) {
-    assertThat(Sample.mistakes(yaml)).as("parser").isNotEmpty();
+  void schemaRejectsMalformedValues(String yaml) {
+    assertThat(SampleConfig.errors(yaml)).as("parser").isNotEmpty();
     assertThat(flaws(load(yaml))).as("schema").isNotEmpty();
   }
 
   /// Mutates the example and checks that the schema accepts everything that the parser accepts.
   @SeededTest(seeds = 150)
   void theSchemaRefusesNothingThatTheParserTakes(Random random) throws IOException {
-    var tree = load(Sample.example());
+    var tree = load(SampleConfig.example());
     for (int i = 0; i < 1 + random.nextInt(2); i++) {
       mutate(tree, random);
     }
     var yaml = new Dump(DumpSettings.builder().build()).dumpToString(tree);
-    if (Sample.mistakes(yaml).isEmpty()) {
+    if (SampleConfig.errors(yaml).isEmpty()) {
       assertThat(flaws(tree)).as(yaml).isEmpty();
     }
   }

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// Runs the inherited tests against PostgreSQL.
-class ConfigurationSourceInPostgresIT extends ConfigurationSourceTest {
+class ConfigurationSourceInPostgresIT extends ConfigurationLoaderTest {
   private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.configuration.settings.Glob;
-import io.lumeo.configuration.settings.Selector;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
@@ -31,16 +31,16 @@ class PolicyEditorTest {
       # The end.
       """;
 
-  private static final List<Selector> WEB =
-      List.of(new Selector(Glob.ANY, Glob.ANY, new Glob("Web"), List.of()));
+  private static final List<VolumeSelector> WEB =
+      List.of(new VolumeSelector(Glob.ANY, Glob.ANY, new Glob("Web"), List.of()));
 
   private static PolicyEditor editor(String text) {
-    return new PolicyEditor(List.of(Sample.source(text)), Sample.valid(text));
+    return new PolicyEditor(List.of(SampleConfig.source(text)), SampleConfig.valid(text));
   }
 
-  private static PolicyEditor editor(List<SourceText> sources) {
+  private static PolicyEditor editor(List<ConfigFileText> sources) {
     return new PolicyEditor(
-        sources, Sample.valid(sources.stream().map(SourceText::text).toArray(String[]::new)));
+        sources, SampleConfig.valid(sources.stream().map(ConfigFileText::text).toArray(String[]::new)));
   }
 
   private static PolicyChange change(String schedule, int keep) {
@@ -84,7 +84,7 @@ class PolicyEditorTest {
 
   @Test
   void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws StorageSystemException, IOException {
-    var example = editor(Sample.example());
+    var example = editor(SampleConfig.example());
     for (var policy : example.configuration().policies()) {
       var changed = editor(example.change(policy.id(), change("@weekly", 1))).configuration();
       assertThat(changed.policy(policy.id()).retention().last()).isEqualTo(1);
@@ -98,11 +98,11 @@ class PolicyEditorTest {
   void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageSystemException {
     var editor = editor(BY_HAND);
     for (var wanted : List.of(change("@hourly", 24), change("@daily", 7))) {
-      editor = editor(editor.add(editor.freeId(wanted, Set.of()), wanted, Set.of()));
+      editor = editor(editor.add(editor.generateId(wanted, Set.of()), wanted, Set.of()));
     }
     assertThat(editor.configuration().policyIds()).contains("web", "web-daily");
     assertThat(editor(editor.remove("web")).remove("web-daily"))
-        .containsExactly(Sample.source(BY_HAND));
+        .containsExactly(SampleConfig.source(BY_HAND));
   }
 
   @Test

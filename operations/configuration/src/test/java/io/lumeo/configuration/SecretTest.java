@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.configuration.syntax.Mask;
+import io.lumeo.configuration.syntax.SecretMasker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SecretTest {
   private static final String HIDDEN = "hunter2";
 
-  private final Secrets secrets =
-      new Secrets(name -> Optional.ofNullable(Map.of("SMTP", HIDDEN, "EMPTY", "").get(name)));
+  private final SecretReader secrets =
+      new SecretReader(name -> Optional.ofNullable(Map.of("SMTP", HIDDEN, "EMPTY", "").get(name)));
 
   @TempDir Path directory;
 
@@ -46,7 +46,7 @@ class SecretTest {
   }
 
   @Test
-  void aSecretThatIsNoneIsRefusedWithoutShowingIt() throws IOException {
+  void invalidSecretIsRejectedWithoutLeaking() throws IOException {
     assertRefused(new SecretSource.InEnvironment("NONE"), "variable NONE is not set");
     assertRefused(new SecretSource.InEnvironment("EMPTY"), "variable EMPTY is not set");
     assertRefused(new SecretSource.InFile(directory), "not a file");
@@ -90,15 +90,15 @@ class SecretTest {
           "policies: [{id: a, volumes: [{name: a}], schedule: '@daily', ping: 'hunter2://x'}]");
 
   @Test
-  void noMistakeRepeatsASecret() {
+  void errorsOmitSecrets() {
     for (var yaml : CARELESS) {
-      assertThat(Sample.mistakes(yaml)).as(yaml).isNotEmpty();
-      assertThat(String.join("\n", Sample.mistakes(yaml))).as(yaml).doesNotContain(HIDDEN);
+      assertThat(SampleConfig.errors(yaml)).as(yaml).isNotEmpty();
+      assertThat(String.join("\n", SampleConfig.errors(yaml))).as(yaml).doesNotContain(HIDDEN);
     }
   }
 
   @Test
-  void whatIsShownHidesSecretsAndKeepsItsLines() {
+  void maskingPreservesLines() {
     var yaml =
         """
         # the old password: hunter2
@@ -119,27 +119,27 @@ class SecretTest {
               https://ping.example.com/hunter2
             # see https://anna:hunter2@example.com
         """;
-    var shown = ConfigurationDiff.show(List.of(Sample.source(yaml)));
+    var shown = ConfigurationDiff.show(List.of(SampleConfig.source(yaml)));
     assertThat(shown).doesNotContain(HIDDEN);
     assertThat(shown)
         .startsWith("# lumeo.yaml\n# the old password: ***\n")
         .contains("url: ***, secret: env:HOOK}")
         .contains("secretFile: /etc/lumeo/b.secret")
         .contains("ping: ***");
-    assertThat(Mask.text(Sample.source(yaml)).lines().count()).isEqualTo(yaml.lines().count());
-    assertThat(Sample.valid(yaml).toString()).doesNotContain(HIDDEN);
+    assertThat(SecretMasker.mask(SampleConfig.source(yaml)).lines().count()).isEqualTo(yaml.lines().count());
+    assertThat(SampleConfig.valid(yaml).toString()).doesNotContain(HIDDEN);
   }
 
   @Test
   void aFileThatIsNotUnderstoodIsStillShownWithoutSecrets() {
     var broken = "channels: [{password: hunter2, \"api_key\": 'hunter2', token: [\n";
-    assertThat(ConfigurationDiff.show(List.of(Sample.source(broken)))).doesNotContain(HIDDEN);
+    assertThat(ConfigurationDiff.show(List.of(SampleConfig.source(broken)))).doesNotContain(HIDDEN);
   }
 
   @Test
   void aChangedSecretIsAChangedLineAndNotSeen() {
-    var old = Sample.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter2'}\n");
-    var now = Sample.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter3'}\n");
+    var old = SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter2'}\n");
+    var now = SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter3'}\n");
     assertThat(ConfigurationDiff.between("version 1", List.of(old), "version 2", List.of(now)))
         .isEqualTo(
             """
@@ -161,14 +161,14 @@ class SecretTest {
         "ann:hunter2@example.com",
         "htps://example.com/hooks/hunter2"
       })
-  void noMistakeRepeatsTheSecretOfAnAddress(String address) throws IOException {
-    var example = Sample.example().replaceAll("(?m)(^| +)#.*$", "");
+  void errorsOmitUrlSecrets(String address) throws IOException {
+    var example = SampleConfig.example().replaceAll("(?m)(^| +)#.*$", "");
     var values = Pattern.compile("(?m)(?<=\\w: ).+$").matcher(example).results().toList();
     assertThat(values).hasSizeGreaterThan(50);
     for (var value : values) {
       var yaml =
           new StringBuilder(example).replace(value.start(), value.end(), '"' + address + '"');
-      assertThat(Sample.mistakes(yaml.toString())).noneMatch(line -> line.contains(HIDDEN));
+      assertThat(SampleConfig.errors(yaml.toString())).noneMatch(line -> line.contains(HIDDEN));
     }
   }
 }

@@ -23,7 +23,7 @@ public record DiskCounters(
     long inFlight,
     long busyMillis,
     long queueMillis) {
-  private static final int FEWEST_FIELDS = 11;
+  private static final int MIN_FIELDS = 11;
   private static final int NAME_FIELDS = 3;
   private static final Pattern SPACES = Pattern.compile("\\s+");
 
@@ -31,17 +31,17 @@ public record DiskCounters(
   ///
   /// @param device its number as `major:minor`
   /// @param name the kernel's: `dm-3`, `nvme0n1`
-  public record Named(String device, String name, DiskCounters counters) {}
+  public record DeviceEntry(String device, String name, DiskCounters counters) {}
 
   /// Reads one line of `/proc/diskstats`.
   ///
   /// @throws IllegalArgumentException if it is not such a line
-  public static Named parseDiskstats(String line) {
+  public static DeviceEntry parseDiskstats(String line) {
     var fields = List.of(SPACES.split(line.strip()));
-    if (fields.size() < NAME_FIELDS + FEWEST_FIELDS) {
-      throw notCounters(line);
+    if (fields.size() < NAME_FIELDS + MIN_FIELDS) {
+      throw invalidLine(line);
     }
-    return new Named(
+    return new DeviceEntry(
         fields.get(0) + ":" + fields.get(1),
         fields.get(2),
         of(fields.subList(NAME_FIELDS, fields.size()), line));
@@ -49,13 +49,13 @@ public record DiskCounters(
 
   private static DiskCounters of(List<String> fields, String text) {
 
-    var values = new long[FEWEST_FIELDS];
+    var values = new long[MIN_FIELDS];
     try {
       for (var i = 0; i < values.length; i++) {
         values[i] = Long.parseUnsignedLong(fields.get(i));
       }
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(notCounters(text).getMessage(), e);
+      throw new IllegalArgumentException(invalidLine(text).getMessage(), e);
     }
     return new DiskCounters(
         values[0],
@@ -69,9 +69,9 @@ public record DiskCounters(
         values[10]);
   }
 
-  private static IllegalArgumentException notCounters(String text) {
+  private static IllegalArgumentException invalidLine(String text) {
     return new IllegalArgumentException(
         "invalid diskstats line \"%s\": expected at least %d numbers"
-            .formatted(text.strip(), FEWEST_FIELDS));
+            .formatted(text.strip(), MIN_FIELDS));
   }
 }

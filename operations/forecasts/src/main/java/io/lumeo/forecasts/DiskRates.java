@@ -27,15 +27,15 @@ public record DiskRates(
   /// its counters reset.
   public static Optional<DiskRates> between(
       DiskCounters earlier, DiskCounters later, Duration elapsed) {
-    var reads = passed(earlier.reads(), later.reads());
-    var writes = passed(earlier.writes(), later.writes());
-    var readSectors = passed(earlier.readSectors(), later.readSectors());
-    var writtenSectors = passed(earlier.writtenSectors(), later.writtenSectors());
-    var readMillis = passed(earlier.readMillis(), later.readMillis());
-    var writeMillis = passed(earlier.writeMillis(), later.writeMillis());
-    var busyMillis = passed(earlier.busyMillis(), later.busyMillis());
-    var queueMillis = passed(earlier.queueMillis(), later.queueMillis());
-    var beganAnew =
+    var reads = delta(earlier.reads(), later.reads());
+    var writes = delta(earlier.writes(), later.writes());
+    var readSectors = delta(earlier.readSectors(), later.readSectors());
+    var writtenSectors = delta(earlier.writtenSectors(), later.writtenSectors());
+    var readMillis = delta(earlier.readMillis(), later.readMillis());
+    var writeMillis = delta(earlier.writeMillis(), later.writeMillis());
+    var busyMillis = delta(earlier.busyMillis(), later.busyMillis());
+    var queueMillis = delta(earlier.queueMillis(), later.queueMillis());
+    var wasReset =
         reads < 0
             || writes < 0
             || readSectors < 0
@@ -44,7 +44,7 @@ public record DiskRates(
             || writeMillis < 0
             || busyMillis < 0
             || queueMillis < 0;
-    if (beganAnew || elapsed.toMillis() <= 0) {
+    if (wasReset || elapsed.toMillis() <= 0) {
       return Optional.empty();
     }
     var seconds = elapsed.toMillis() / 1000.0;
@@ -62,7 +62,7 @@ public record DiskRates(
 
   /// A counter's increase, or -1 if it was reset. A fall from the upper half of 32 bits to the
   /// lower is a wrap: the kernel keeps times, and on small machines everything, in 32 bits.
-  private static long passed(long earlier, long later) {
+  private static long delta(long earlier, long later) {
     if (later >= earlier) {
       return later - earlier;
     }

@@ -9,33 +9,33 @@ import java.util.Locale;
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
 /// ratio of 2 the pool is full when every volume is half written.
 ///
-/// @param promisedBytes the sizes of the active thin volumes, over all replicas, without snapshots
-/// @param promisedWithSnapshotsBytes the same with snapshots, each counted at its full size
+/// @param provisionedBytes the sizes of the active thin volumes, over all replicas, without snapshots
+/// @param provisionedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
 public record OverProvisioning(
-    long promisedBytes, long promisedWithSnapshotsBytes, long sizeBytes, long reachableBytes) {
+    long provisionedBytes, long provisionedWithSnapshotsBytes, long sizeBytes, long reachableBytes) {
   /// Whether a volume may be made, and why not.
   ///
   /// @param reason one sentence; empty when admitted
   public record Admission(boolean admitted, String reason) {
-    private static final Admission YES = new Admission(true, "");
+    private static final Admission ADMITTED = new Admission(true, "");
   }
 
   /// Sums the virtual sizes in `pool`.
   ///
   /// @param reachableBytes what its data can be extended to, at least its size
   public static OverProvisioning of(Inventory inventory, Pool pool, long reachableBytes) {
-    var promised = 0L;
+    var provisioned = 0L;
     var withSnapshots = 0L;
     for (var volume : inventory.volumes()) {
       if (volume.dataPool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
         long bytes = volume.sizeBytes() * pool.traits().replicasOf(volume);
         withSnapshots += bytes;
-        promised += volume.isSnapshot() ? 0 : bytes;
+        provisioned += volume.isSnapshot() ? 0 : bytes;
       }
     }
-    return new OverProvisioning(promised, withSnapshots, pool.data().sizeBytes(), reachableBytes);
+    return new OverProvisioning(provisioned, withSnapshots, pool.data().sizeBytes(), reachableBytes);
   }
 
   private static boolean isThin(Volume volume) {
@@ -44,20 +44,20 @@ public record OverProvisioning(
 
   /// The provisioned size without snapshots, as a multiple of the pool's size.
   public double ratio() {
-    return ratio(promisedBytes, sizeBytes);
+    return ratio(provisionedBytes, sizeBytes);
   }
 
   public double ratioWithSnapshots() {
-    return ratio(promisedWithSnapshotsBytes, sizeBytes);
+    return ratio(provisionedWithSnapshotsBytes, sizeBytes);
   }
 
   /// The provisioned size without snapshots, as a multiple of the pool's maximum size.
   public double ratioOfReachable() {
-    return ratio(promisedBytes, reachableBytes);
+    return ratio(provisionedBytes, reachableBytes);
   }
 
-  private static double ratio(long promised, long size) {
-    return size == 0 ? 0 : (double) promised / size;
+  private static double ratio(long provisioned, long size) {
+    return size == 0 ? 0 : (double) provisioned / size;
   }
 
   /// Whether a volume of `newBytes` may be created: the ratio stays within the limit, and a share
@@ -66,10 +66,10 @@ public record OverProvisioning(
   /// @param freeBytes free in the pool now
   /// @param dayGrowthBytes what one day may add at P90
   /// @param limit of [#ratioOfReachable]
-  /// @param leastFreeShare of the pool, 0 to 1
+  /// @param minFreeRatio of the pool, 0 to 1
   public Admission admit(
-      long newBytes, long freeBytes, double dayGrowthBytes, double limit, double leastFreeShare) {
-    var after = ratio(promisedBytes + newBytes, reachableBytes);
+      long newBytes, long freeBytes, double dayGrowthBytes, double limit, double minFreeRatio) {
+    var after = ratio(provisionedBytes + newBytes, reachableBytes);
     if (after > limit) {
       return new Admission(
           false,
@@ -81,8 +81,8 @@ public record OverProvisioning(
               HumanFormat.bytes(reachableBytes),
               limit));
     }
-    var leastFree = Math.max(leastFreeShare * sizeBytes, dayGrowthBytes);
-    if (freeBytes < leastFree) {
+    var minFree = Math.max(minFreeRatio * sizeBytes, dayGrowthBytes);
+    if (freeBytes < minFree) {
       return new Admission(
           false,
           String.format(
@@ -90,10 +90,10 @@ public record OverProvisioning(
               "the pool has only %s free but needs %s (%.0f %% of its size, or one day's"
                   + " growth); extend it, or free space",
               HumanFormat.bytes(freeBytes),
-              HumanFormat.bytes((long) leastFree),
-              leastFreeShare * 100));
+              HumanFormat.bytes((long) minFree),
+              minFreeRatio * 100));
     }
-    return Admission.YES;
+    return Admission.ADMITTED;
   }
 
   /// The ratios and what they mean, in one sentence.

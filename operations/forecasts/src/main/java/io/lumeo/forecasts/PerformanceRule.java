@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-import io.lumeo.forecasts.trend.Statistics;
+import io.lumeo.forecasts.trend.RobustStatistics;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -14,36 +14,36 @@ public sealed interface PerformanceRule {
   /// The result of evaluating a rule.
   ///
   /// @param reason the violation, with figures; empty if there is none or data is insufficient
-  record Verdict(boolean broken, String reason) {
-    static final Verdict KEPT = new Verdict(false, "");
+  record Verdict(boolean violated, String reason) {
+    static final Verdict PASSED = new Verdict(false, "");
   }
 
   /// Evaluates the newest samples.
   ///
   /// @param loads oldest first
-  /// @param usual the current baseline of [DiskRates#iops], or null if unknown
-  Verdict judge(List<Load> loads, Baseline.@Nullable Usual usual, Instant now);
+  /// @param baseline the current baseline of [DiskRates#iops], or null if unknown
+  Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now);
 
   /// IOPS fell by a share of the baseline while the device was always busy; lower demand is no
   /// fault.
   ///
   /// @param share 0 to 1: 0.5 is a fall to the half
   /// @param window whose median is compared
-  record IopsFall(double share, Duration window) implements PerformanceRule {
-    private static final int FEWEST_LOADS = 3;
-    private static final double DEMAND = 1;
-    private static final double BEYOND_NOISE = 3;
+  record IopsDrop(double share, Duration window) implements PerformanceRule {
+    private static final int MIN_SAMPLES = 3;
+    private static final double MIN_QUEUE_DEPTH = 1;
+    private static final double NOISE_DEVIATIONS = 3;
 
     /// A fall by half over ten minutes.
-    public static IopsFall standard() {
-      return new IopsFall(0.5, Duration.ofMinutes(10));
+    public static IopsDrop defaults() {
+      return new IopsDrop(0.5, Duration.ofMinutes(10));
     }
 
     @Override
-    public Verdict judge(List<Load> loads, Baseline.@Nullable Usual usual, Instant now) {
-      var missing = missingShare(loads, usual, now);
-      if (usual == null || missing <= share) {
-        return Verdict.KEPT;
+    public Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
+      var missing = dropRatio(loads, baseline, now);
+      if (baseline == null || missing <= share) {
+        return Verdict.PASSED;
       }
       return new Verdict(
           true,
@@ -53,28 +53,28 @@ public sealed interface PerformanceRule {
               median(recent(loads, now), DiskRates::iops),
               window.toMinutes(),
               median(recent(loads, now), DiskRates::queueDepth),
-              usual.median()));
+              baseline.median()));
     }
 
     /// The share of baseline IOPS missing despite demand, 0 to 1; 0 when idle, within the usual
     /// noise, or with too little data.
-    public double missingShare(List<Load> loads, Baseline.@Nullable Usual usual, Instant now) {
+    public double dropRatio(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
       var recent = recent(loads, now);
-      if (usual == null || usual.median() <= 0 || recent.size() < FEWEST_LOADS) {
+      if (baseline == null || baseline.median() <= 0 || recent.size() < MIN_SAMPLES) {
         return 0;
       }
       var iops = median(recent, DiskRates::iops);
-      var isNoise = iops >= usual.median() - BEYOND_NOISE * usual.deviation();
-      var isAsked = median(recent, DiskRates::queueDepth) >= DEMAND;
-      return isNoise || !isAsked ? 0 : 1 - iops / usual.median();
+      var isNoise = iops >= baseline.median() - NOISE_DEVIATIONS * baseline.deviation();
+      var isBusy = median(recent, DiskRates::queueDepth) >= MIN_QUEUE_DEPTH;
+      return isNoise || !isBusy ? 0 : 1 - iops / baseline.median();
     }
 
-    private List<Load> recent(List<Load> loads, Instant now) {
+    private List<DiskLoadSample> recent(List<DiskLoadSample> loads, Instant now) {
       return loads.stream().filter(load -> load.at().isAfter(now.minus(window))).toList();
     }
 
-    private static double median(List<Load> loads, ToDoubleFunction<DiskRates> figure) {
-      return Statistics.median(
+    private static double median(List<DiskLoadSample> loads, ToDoubleFunction<DiskRates> figure) {
+      return RobustStatistics.median(
           loads.stream().mapToDouble(load -> figure.applyAsDouble(load.rates())).toArray());
     }
   }
@@ -82,36 +82,36 @@ public sealed interface PerformanceRule {
   /// Latency stayed above a limit.
   ///
   /// @param limitSeconds for the mean of reads and writes
-  /// @param lasting how long it must have been so
-  record LatencyOver(double limitSeconds, Duration lasting) implements PerformanceRule {
+  /// @param duration how long it must have been so
+  record HighLatency(double limitSeconds, Duration duration) implements PerformanceRule {
 
     /// 100 ms for five minutes.
-    public static LatencyOver standard() {
-      return new LatencyOver(0.1, Duration.ofMinutes(5));
+    public static HighLatency defaults() {
+      return new HighLatency(0.1, Duration.ofMinutes(5));
     }
 
     @Override
-    public Verdict judge(List<Load> loads, Baseline.@Nullable Usual usual, Instant now) {
-      var since = now.minus(lasting);
-      var least = Double.POSITIVE_INFINITY;
+    public Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
+      var since = now.minus(duration);
+      var minLatency = Double.POSITIVE_INFINITY;
       for (var load : loads.reversed()) {
         var latency = load.rates().latencySeconds();
         if (latency == null || latency <= limitSeconds) {
-          return Verdict.KEPT;
+          return Verdict.PASSED;
         }
-        least = Math.min(least, latency);
+        minLatency = Math.min(minLatency, latency);
         if (!load.at().isAfter(since)) {
           return new Verdict(
               true,
               String.format(
                   Locale.ROOT,
                   "latency was at least %.0f ms for %d minutes; the limit is %.0f ms",
-                  least * 1000,
-                  lasting.toMinutes(),
+                  minLatency * 1000,
+                  duration.toMinutes(),
                   limitSeconds * 1000));
         }
       }
-      return Verdict.KEPT;
+      return Verdict.PASSED;
     }
   }
 }

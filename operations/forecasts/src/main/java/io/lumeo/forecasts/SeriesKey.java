@@ -4,4 +4,4 @@ package io.lumeo.forecasts;
 ///
 /// @param system the name of the storage system, as configured
 /// @param uuid of the pool or volume
-public record SeriesKey(String system, String uuid, Measure measure) {}
+public record SeriesKey(String system, String uuid, SeriesMetric measure) {}

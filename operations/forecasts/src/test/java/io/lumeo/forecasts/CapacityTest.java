@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.forecasts.trend.FastBurn;
+import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
@@ -24,67 +24,67 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class CapacityTest {
-  private static final Instant NOW = Shape.at(90);
-  private static final Outlook GROWS = look(Shape.LINEAR); // 380 at day 90, 2 a day
-  private static final Outlook UNKNOWN = Forecaster.look(List.of(), List.of(), NOW);
+  private static final Instant NOW = SyntheticUsagePattern.at(90);
+  private static final ForecastResult GROWS = look(SyntheticUsagePattern.LINEAR); // 380 at day 90, 2 a day
+  private static final ForecastResult UNKNOWN = Forecaster.forecast(List.of(), List.of(), NOW);
 
-  private static Outlook look(Shape shape) {
-    return Forecaster.look(shape.samples(1, 0, 90, Duration.ofDays(1)), List.of(), NOW);
+  private static ForecastResult look(SyntheticUsagePattern shape) {
+    return Forecaster.forecast(shape.samples(1, 0, 90, Duration.ofDays(1)), List.of(), NOW);
   }
 
   @Test
   void theEarliestDateThatNothingAvertsIsTheOne() {
     var dates =
-        FullDate.of(
+        ExhaustionForecast.of(
             List.of(
-                new FullDate.Resource("p", Full.METADATA, GROWS, 480),
-                new FullDate.Resource("p", Full.DATA_WITH_GROUP, GROWS, 600),
-                new FullDate.Resource("p", Full.DATA, GROWS, 400),
-                new FullDate.Resource("v", Full.FILE_SYSTEM, UNKNOWN, 10),
-                new FullDate.Resource("s", Full.SNAPSHOT_STORE, GROWS, 5000)));
+                new ExhaustionForecast.Resource("p", CapacityKind.METADATA, GROWS, 480),
+                new ExhaustionForecast.Resource("p", CapacityKind.DATA_WITH_GROUP, GROWS, 600),
+                new ExhaustionForecast.Resource("p", CapacityKind.DATA, GROWS, 400),
+                new ExhaustionForecast.Resource("v", CapacityKind.FILE_SYSTEM, UNKNOWN, 10),
+                new ExhaustionForecast.Resource("s", CapacityKind.SNAPSHOT_STORE, GROWS, 5000)));
     assertThat(dates)
-        .extracting(FullDate::what)
-        .startsWith(Full.DATA, Full.METADATA, Full.DATA_WITH_GROUP);
+        .extracting(ExhaustionForecast::kind)
+        .startsWith(CapacityKind.DATA, CapacityKind.METADATA, CapacityKind.DATA_WITH_GROUP);
     assertThat(dates.getFirst().averted()).isTrue();
-    assertThat(FullDate.first(dates).orElseThrow().what()).isEqualTo(Full.METADATA);
+    assertThat(ExhaustionForecast.first(dates).orElseThrow().kind()).isEqualTo(CapacityKind.METADATA);
     assertThat(dates)
-        .filteredOn(date -> date.what() == Full.FILE_SYSTEM)
-        .allMatch(date -> date.confidence() == Confidence.INSUFFICIENT_DATA)
-        .allMatch(date -> !date.when().isForeseen());
+        .filteredOn(date -> date.kind() == CapacityKind.FILE_SYSTEM)
+        .allMatch(date -> date.confidence() == ForecastConfidence.INSUFFICIENT_DATA)
+        .allMatch(date -> !date.when().isPredicted());
   }
 
   @Test
-  void withoutRoomInTheGroupThePoolItselfIsTheDate() {
+  void fullVolumeGroupDoesNotAvertExhaustion() {
     var dates =
-        FullDate.of(
+        ExhaustionForecast.of(
             List.of(
-                new FullDate.Resource("p", Full.DATA, GROWS, 400),
-                new FullDate.Resource("p", Full.DATA_WITH_GROUP, GROWS, 400),
-                new FullDate.Resource("q", Full.DATA_WITH_GROUP, GROWS, 900)));
-    assertThat(FullDate.first(dates).orElseThrow().uuid()).isEqualTo("p");
-    assertThat(FullDate.first(List.of())).isEmpty();
+                new ExhaustionForecast.Resource("p", CapacityKind.DATA, GROWS, 400),
+                new ExhaustionForecast.Resource("p", CapacityKind.DATA_WITH_GROUP, GROWS, 400),
+                new ExhaustionForecast.Resource("q", CapacityKind.DATA_WITH_GROUP, GROWS, 900)));
+    assertThat(ExhaustionForecast.first(dates).orElseThrow().uuid()).isEqualTo("p");
+    assertThat(ExhaustionForecast.first(List.of())).isEmpty();
   }
 
   @Test
   void aPoolReachesAsFarAsTheGroupTheReserveAndTheCapAllow() {
-    assertThat(new ExtensionRoom(100, 50, 0, null).reachableBytes()).isEqualTo(150);
-    assertThat(new ExtensionRoom(100, 50, 20, null).reachableBytes()).isEqualTo(130);
-    assertThat(new ExtensionRoom(100, 50, 20, 120L).reachableBytes()).isEqualTo(120);
-    assertThat(new ExtensionRoom(100, 50, 70, null).reachableBytes()).isEqualTo(100);
-    assertThat(new ExtensionRoom(100, 50, 0, 80L).reachableBytes()).isEqualTo(100);
+    assertThat(new PoolHeadroom(100, 50, 0, null).reachableBytes()).isEqualTo(150);
+    assertThat(new PoolHeadroom(100, 50, 20, null).reachableBytes()).isEqualTo(130);
+    assertThat(new PoolHeadroom(100, 50, 20, 120L).reachableBytes()).isEqualTo(120);
+    assertThat(new PoolHeadroom(100, 50, 70, null).reachableBytes()).isEqualTo(100);
+    assertThat(new PoolHeadroom(100, 50, 0, 80L).reachableBytes()).isEqualTo(100);
   }
 
-  private static List<Sample> minutes(double... values) {
-    var samples = new ArrayList<Sample>();
+  private static List<TimeSeriesSample> minutes(double... values) {
+    var samples = new ArrayList<TimeSeriesSample>();
     for (var i = 0; i < values.length; i++) {
-      samples.add(new Sample(NOW.minus(Duration.ofMinutes(values.length - 1L - i)), values[i]));
+      samples.add(new TimeSeriesSample(NOW.minus(Duration.ofMinutes(values.length - 1L - i)), values[i]));
     }
     return samples;
   }
 
   @Test
   void aBurstIsMeasuredInMinutesToFull() {
-    var burn = FastBurn.of(minutes(0, 60, 120, 180, 240, 300, 360), 960, NOW);
+    var burn = BurstFillRate.of(minutes(0, 60, 120, 180, 240, 300, 360), 960, NOW);
     assertThat(burn.bytesPerSecond()).isCloseTo(1, within(1e-9));
     assertThat(burn.toFull()).isEqualTo(Duration.ofMinutes(10));
     assertThat(burn.fillsWithin(Duration.ofMinutes(30))).isTrue();
@@ -95,76 +95,76 @@ class CapacityTest {
   @Test
   void theFastMinutesOfTheLastTenCountAndOldOnesDoNot() {
     var burn =
-        FastBurn.of(
+        BurstFillRate.of(
             minutes(
                 0, 60000, 60000, 60000, 60000, 60000, 60000, 60000, 60000, 60060, 60060, 60060,
                 60660),
             120660,
             NOW);
     assertThat(burn.bytesPerSecond()).isBetween(1.0, 10.0);
-    assertThat(FastBurn.of(minutes(5, 5, 5, 5, 5, 5), 10, NOW)).isEqualTo(new FastBurn(0, null));
-    assertThat(FastBurn.of(minutes(9, 8, 7, 6, 5, 4), 10, NOW).fillsWithin(Duration.ofDays(1)))
+    assertThat(BurstFillRate.of(minutes(5, 5, 5, 5, 5, 5), 10, NOW)).isEqualTo(new BurstFillRate(0, null));
+    assertThat(BurstFillRate.of(minutes(9, 8, 7, 6, 5, 4), 10, NOW).fillsWithin(Duration.ofDays(1)))
         .isFalse();
-    assertThat(FastBurn.of(minutes(1, 2, 3), 10, NOW).toFull()).as("too few").isNull();
-    assertThat(FastBurn.of(minutes(0, 60, 120, 180, 240), 100, NOW).toFull())
+    assertThat(BurstFillRate.of(minutes(1, 2, 3), 10, NOW).toFull()).as("too few").isNull();
+    assertThat(BurstFillRate.of(minutes(0, 60, 120, 180, 240), 100, NOW).toFull())
         .isEqualTo(Duration.ZERO);
   }
 
   @Test
   void aBurstThatEndedFiveMinutesAgoIsNone() {
-    assertThat(FastBurn.of(minutes(0, 60, 120, 120, 120, 120, 120), 200, NOW).toFull()).isNotNull();
-    assertThat(FastBurn.of(minutes(0, 60, 120, 120, 120, 120, 120, 120), 200, NOW).toFull())
+    assertThat(BurstFillRate.of(minutes(0, 60, 120, 120, 120, 120, 120), 200, NOW).toFull()).isNotNull();
+    assertThat(BurstFillRate.of(minutes(0, 60, 120, 120, 120, 120, 120, 120), 200, NOW).toFull())
         .isNull();
   }
 
   @Test
-  void whatHasHardlyGrownForMinutesIsNotFullInASecond() {
-    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800), 1810, NOW).toFull())
+  void pauseExtendsTimeToFull() {
+    assertThat(BurstFillRate.of(minutes(0, 600, 1200, 1800), 1810, NOW).toFull())
         .isEqualTo(Duration.ofSeconds(1));
-    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800, 1800, 1801), 1810, NOW))
-        .isEqualTo(new FastBurn(10, Duration.ofMinutes(2)));
-    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800, 1800), 1800, NOW).toFull())
+    assertThat(BurstFillRate.of(minutes(0, 600, 1200, 1800, 1800, 1801), 1810, NOW))
+        .isEqualTo(new BurstFillRate(10, Duration.ofMinutes(2)));
+    assertThat(BurstFillRate.of(minutes(0, 600, 1200, 1800, 1800), 1800, NOW).toFull())
         .as("it has stopped because it is full")
         .isZero();
   }
 
   @Test
-  void whatToBuyIsWhatNineOfTenCasesNeed() {
-    var inHalfAYear = Shape.at(90 + 180);
+  void requirementUsesP90() {
+    var inHalfAYear = SyntheticUsagePattern.at(90 + 180);
     var purchase =
-        Purchase.until(
+        CapacityRequirement.until(
             inHalfAYear,
             700,
             600,
-            List.of(new Purchase.Item(GROWS, 500, 380), new Purchase.Item(UNKNOWN, 100, 50)),
+            List.of(new CapacityRequirement.Item(GROWS, 500, 380), new CapacityRequirement.Item(UNKNOWN, 100, 50)),
             0.2);
-    assertThat(purchase.haveBytes()).isEqualTo(700);
+    assertThat(purchase.currentBytes()).isEqualTo(700);
     assertThat(purchase.unknown()).isEqualTo(1);
     var least = 600 + (380 + 2 * 180) / 0.8 - 500;
     assertThat(purchase.neededBytes()).isBetween(least * 0.99, least * 1.2);
     assertThat(purchase.missingBytes()).isEqualTo(purchase.neededBytes() - 700);
-    var enough = Purchase.until(NOW, 900, 600, List.of(new Purchase.Item(GROWS, 500, 380)), 0);
-    assertThat(enough).isEqualTo(new Purchase(900, 600, 0, 0));
-    assertThat(Purchase.sum(List.of(purchase, enough)).missingBytes())
+    var enough = CapacityRequirement.until(NOW, 900, 600, List.of(new CapacityRequirement.Item(GROWS, 500, 380)), 0);
+    assertThat(enough).isEqualTo(new CapacityRequirement(900, 600, 0, 0));
+    assertThat(CapacityRequirement.total(List.of(purchase, enough)).missingBytes())
         .as("free space of one group does not help another")
         .isEqualTo(purchase.missingBytes());
-    assertThatThrownBy(() -> Purchase.until(NOW, 1, 1, List.of(), 1))
+    assertThatThrownBy(() -> CapacityRequirement.until(NOW, 1, 1, List.of(), 1))
         .hasMessage("invalid headroom 1.0: must be at least 0 and less than 1");
   }
 
   @Test
-  void whatIsTooNewToForeseeStillNeedsItsHeadroom() {
-    assertThat(Purchase.until(NOW, 100, 100, List.of(new Purchase.Item(UNKNOWN, 100, 96)), 0.25))
-        .isEqualTo(new Purchase(100, 128, 28, 1));
+  void newItemsStillNeedHeadroom() {
+    assertThat(CapacityRequirement.until(NOW, 100, 100, List.of(new CapacityRequirement.Item(UNKNOWN, 100, 96)), 0.25))
+        .isEqualTo(new CapacityRequirement(100, 128, 28, 1));
   }
 
   @Test
-  void whatIsFreedGainsDays() {
-    var change = WhatIf.freed("keep 6 monthly snapshots instead of 12", 40, GROWS, 500);
+  void freeingSpaceGainsTime() {
+    var change = WhatIfForecast.freed("keep 6 monthly snapshots instead of 12", 40, GROWS, 500);
     assertThat(change.gained()).isBetween(Duration.ofDays(19), Duration.ofDays(21));
-    assertThat(WhatIf.freed("one more volume", -40, GROWS, 500).gained())
+    assertThat(WhatIfForecast.freed("one more volume", -40, GROWS, 500).gained())
         .isBetween(Duration.ofDays(-21), Duration.ofDays(-19));
-    assertThat(WhatIf.freed("a new shelf", 1e9, GROWS, 500).gained()).isNull();
+    assertThat(WhatIfForecast.freed("a new shelf", 1e9, GROWS, 500).gained()).isNull();
   }
 
   private static Volume volume(String uuid, Volume.Kind kind, long sizeBytes, boolean active) {
@@ -220,7 +220,7 @@ class CapacityTest {
   }
 
   @Test
-  void whatAPoolPromisedIsCountedWithAndWithoutSnapshots() {
+  void countsProvisionedSizeWithAndWithoutSnapshots() {
     assertThat(promised()).isEqualTo(new OverProvisioning(1500, 3000, 1000, 2000));
     assertThat(promised().ratio()).isEqualTo(1.5);
     assertThat(promised().ratioWithSnapshots()).isEqualTo(3);
@@ -233,7 +233,7 @@ class CapacityTest {
   }
 
   @Test
-  void aPoolThatCountsEveryReplicaIsPromisedEachOfThem() {
+  void provisionedSizeIncludesReplicas() {
     var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
     var traits = JsonRecordMapper.with(POOL.traits(), "volumeOptions", List.of(replicas));
     var cluster = JsonRecordMapper.with(POOL, "traits", traits);
@@ -241,8 +241,8 @@ class CapacityTest {
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 
-    assertThat(OverProvisioning.of(inventory, cluster, 2000).promisedBytes()).isEqualTo(3000);
-    assertThat(OverProvisioning.of(inventory, POOL, 2000).promisedBytes()).isEqualTo(1500);
+    assertThat(OverProvisioning.of(inventory, cluster, 2000).provisionedBytes()).isEqualTo(3000);
+    assertThat(OverProvisioning.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
     assertThat(traits.replicasFor(Map.of())).isEqualTo(3);
     assertThat(traits.replicasFor(Map.of("replicas", "2"))).isEqualTo(2);
     assertThat(traits.replicasFor(Map.of("replicas", "many"))).isEqualTo(3);
@@ -250,7 +250,7 @@ class CapacityTest {
   }
 
   @Test
-  void aVolumeIsLetInWhilePromisesAndFreeSpaceHold() {
+  void admitsVolumeWithinLimits() {
     assertThat(promised().admit(2500, 300, 0, 2, 0.2).admitted()).isTrue();
     assertThat(promised().admit(2600, 300, 0, 2, 0.2).reason())
         .contains("could grow to 2.05 times", "the limit of 2.00");

@@ -2,8 +2,8 @@ package io.lumeo.forecasts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.forecasts.trend.Band;
-import io.lumeo.forecasts.trend.Method;
+import io.lumeo.forecasts.trend.PredictionInterval;
+import io.lumeo.forecasts.trend.ForecastMethod;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ class FiguresTest {
 
   /// The accuracy of all forecasts of one series.
   private record Figures(
-      Map<Method, Integer> methods,
+      Map<ForecastMethod, Integer> methods,
       double unchangedWeek,
       double errorWeek,
       double errorMonth,
@@ -65,13 +65,13 @@ class FiguresTest {
             + " error after 28 d | within P10..P90, 7 d / 28 d | full in 60 d: off by |"
             + " within P10..P90 |");
     lines.add("| --- | --- | --: | --: | --: | --: | --: | --: | --: |");
-    for (var shape : Shape.values()) {
+    for (var shape : SyntheticUsagePattern.values()) {
       lines.add(row(shape, figures(shape)));
     }
     return String.join("\n", lines) + "\n";
   }
 
-  private static String row(Shape shape, Figures figures) {
+  private static String row(SyntheticUsagePattern shape, Figures figures) {
     return String.format(
         Locale.ROOT,
         "| %s | %s | %.1f | %.1f | %.1f | %.1f | %.0f %% / %.0f %% | %s |",
@@ -89,7 +89,7 @@ class FiguresTest {
                 Locale.ROOT, "%.0f d | %.0f %%", figures.daysOff(), figures.heldDate() * 100));
   }
 
-  private static String methods(Map<Method, Integer> counts) {
+  private static String methods(Map<ForecastMethod, Integer> counts) {
     var most = Collections.max(counts.values());
     var total = counts.values().stream().mapToInt(Integer::intValue).sum();
     return counts.entrySet().stream()
@@ -99,7 +99,7 @@ class FiguresTest {
         .orElseThrow();
   }
 
-  private static String name(Method method) {
+  private static String name(ForecastMethod method) {
     return switch (method) {
       case THEIL_SEN_LINE -> "line";
       case DAMPED_TREND -> "damped trend";
@@ -107,45 +107,45 @@ class FiguresTest {
     };
   }
 
-  private static Figures figures(Shape shape) {
-    var methods = new TreeMap<Method, Integer>();
-    var sums = new EnumMap<Sum, List<Double>>(Sum.class);
-    for (var sum : Sum.values()) {
-      sums.put(sum, new ArrayList<>());
+  private static Figures figures(SyntheticUsagePattern shape) {
+    var methods = new TreeMap<ForecastMethod, Integer>();
+    var totals = new EnumMap<Total, List<Double>>(Total.class);
+    for (var total : Total.values()) {
+      totals.put(total, new ArrayList<>());
     }
     for (var day = FIRST_DAY; day <= LAST_DAY; day += 5) {
-      var now = Shape.at(day);
+      var now = SyntheticUsagePattern.at(day);
       var forecast =
-          (Forecast) Forecaster.look(shape.samples(SEED, 0, day, DAY), shape.events(day), now);
+          (SeriesForecast) Forecaster.forecast(shape.samples(SEED, 0, day, DAY), shape.events(day), now);
       methods.merge(forecast.method(), 1, Integer::sum);
-      sums.get(Sum.PUBLISHED).add(forecast.meanAbsoluteError());
+      totals.get(Total.PUBLISHED).add(forecast.meanAbsoluteError());
       var week = shape.value(SEED, day + 7);
       var month = shape.value(SEED, day + 28);
-      sums.get(Sum.UNCHANGED).add(Math.abs(week - forecast.current()));
-      compare(sums, Sum.WEEK, Sum.WEEK_HELD, forecast.at(Shape.at(day + 7)), week);
-      compare(sums, Sum.MONTH, Sum.MONTH_HELD, forecast.at(Shape.at(day + 28)), month);
+      totals.get(Total.UNCHANGED).add(Math.abs(week - forecast.current()));
+      compare(totals, Total.WEEK, Total.WEEK_HELD, forecast.at(SyntheticUsagePattern.at(day + 7)), week);
+      compare(totals, Total.MONTH, Total.MONTH_HELD, forecast.at(SyntheticUsagePattern.at(day + 28)), month);
       var full = firstAbove(shape, day);
       if (full != null) {
         var crossing = forecast.reaches(full.limit());
-        sums.get(Sum.DAYS_OFF).add(Math.abs(days(crossing.likely()) - days(full.at())));
+        totals.get(Total.DAYS_OFF).add(Math.abs(days(crossing.likely()) - days(full.at())));
         var held =
             days(crossing.early()) <= days(full.at()) && days(crossing.late()) >= days(full.at());
-        sums.get(Sum.DATE_HELD).add(held ? 1.0 : 0.0);
+        totals.get(Total.DATE_HELD).add(held ? 1.0 : 0.0);
       }
     }
     return new Figures(
         methods,
-        mean(sums, Sum.UNCHANGED),
-        mean(sums, Sum.WEEK),
-        mean(sums, Sum.MONTH),
-        mean(sums, Sum.WEEK_HELD),
-        mean(sums, Sum.MONTH_HELD),
-        mean(sums, Sum.PUBLISHED),
-        mean(sums, Sum.DAYS_OFF),
-        mean(sums, Sum.DATE_HELD));
+        mean(totals, Total.UNCHANGED),
+        mean(totals, Total.WEEK),
+        mean(totals, Total.MONTH),
+        mean(totals, Total.WEEK_HELD),
+        mean(totals, Total.MONTH_HELD),
+        mean(totals, Total.PUBLISHED),
+        mean(totals, Total.DAYS_OFF),
+        mean(totals, Total.DATE_HELD));
   }
 
-  private enum Sum {
+  private enum Total {
     UNCHANGED,
     WEEK,
     WEEK_HELD,
@@ -157,33 +157,33 @@ class FiguresTest {
   }
 
   private static void compare(
-      Map<Sum, List<Double>> sums, Sum error, Sum held, Band band, double truth) {
-    sums.get(error).add(Math.abs(truth - band.likely()));
-    sums.get(held).add(truth >= band.low() && truth <= band.high() ? 1.0 : 0.0);
+      Map<Total, List<Double>> totals, Total error, Total held, PredictionInterval band, double truth) {
+    totals.get(error).add(Math.abs(truth - band.likely()));
+    totals.get(held).add(truth >= band.low() && truth <= band.high() ? 1.0 : 0.0);
   }
 
-  private static double mean(Map<Sum, List<Double>> sums, Sum sum) {
-    return sums.get(sum).stream().mapToDouble(Double::doubleValue).average().orElse(Double.NaN);
+  private static double mean(Map<Total, List<Double>> totals, Total total) {
+    return totals.get(total).stream().mapToDouble(Double::doubleValue).average().orElse(Double.NaN);
   }
 
   private record Filled(double limit, Instant at) {}
 
   /// A limit that the series first reaches sixty days on, or nothing for one that is that high now.
-  private static @Nullable Filled firstAbove(Shape shape, int day) {
+  private static @Nullable Filled firstAbove(SyntheticUsagePattern shape, int day) {
     var limit = 0.0;
     for (var i = 0; i < FULL_AFTER; i++) {
       limit = Math.max(limit, shape.value(SEED, day + i));
     }
     for (var i = FULL_AFTER; i < FULL_AFTER + 30; i++) {
-      if (shape.value(SEED, day + i) > limit && shape != Shape.FLAT) {
-        return new Filled(shape.value(SEED, day + i), Shape.at(day + i));
+      if (shape.value(SEED, day + i) > limit && shape != SyntheticUsagePattern.FLAT) {
+        return new Filled(shape.value(SEED, day + i), SyntheticUsagePattern.at(day + i));
       }
     }
     return null;
   }
 
   private static double days(@Nullable Instant at) {
-    var far = at == null ? Shape.START.plus(Forecast.FARTHEST) : at;
-    return (double) Duration.between(Shape.START, far).toHours() / 24;
+    var far = at == null ? SyntheticUsagePattern.START.plus(SeriesForecast.MAX_HORIZON) : at;
+    return (double) Duration.between(SyntheticUsagePattern.START, far).toHours() / 24;
   }
 }

@@ -41,11 +41,11 @@ class PerformanceTest {
                 .counters())
         .isEqualTo(expected);
     assertThat(DiskCounters.parseDiskstats(" 253       3 dm-3 " + STAT))
-        .isEqualTo(new DiskCounters.Named("253:3", "dm-3", expected));
+        .isEqualTo(new DiskCounters.DeviceEntry("253:3", "dm-3", expected));
   }
 
   @Test
-  void whatIsNotCountersIsRefused() {
+  void rejectsInvalidCounters() {
     for (var text : List.of("", "1 2 3", "a b c d e f g h i j k", "1 2 3 4 5 6 7 8 9 10")) {
       assertThatThrownBy(() -> DiskCounters.parseDiskstats("8 0 sda " + text))
           .isInstanceOf(IllegalArgumentException.class)
@@ -56,7 +56,7 @@ class PerformanceTest {
   }
 
   @Test
-  void ratesAreWhatPassedBetweenTwoLooks() {
+  void computesRatesBetweenReadings() {
     var rates = DiskRates.between(counters(1), counters(2), Duration.ofSeconds(10)).orElseThrow();
     assertThat(rates).isEqualTo(new DiskRates(10, 20, 40_960, 81_920, 0.0005, 0.002, 0.045, 0.03));
     assertThat(rates.iops()).isEqualTo(30);
@@ -68,7 +68,7 @@ class PerformanceTest {
   }
 
   @Test
-  void aCounterThatWrapsGoesOn() {
+  void handlesCounterWrap() {
     var top = (1L << 32) - 500;
     var before = new DiskCounters(10, 10, top, 10, 10, 10, 0, top, top);
     var after = new DiskCounters(20, 20, 500, 20, 20, 20, 0, 500, 500);
@@ -85,57 +85,57 @@ class PerformanceTest {
   }
 
   /// 100 at night, 1,000 on working days from nine to five, each ± 5 %.
-  private static List<Sample> weeks(int weeks) {
-    var samples = new ArrayList<Sample>();
+  private static List<TimeSeriesSample> weeks(int weeks) {
+    var samples = new ArrayList<TimeSeriesSample>();
     var start = NOW.minus(Duration.ofDays(7L * weeks));
     for (var i = 0; i < weeks * 7 * 96; i++) {
       var at = start.plus(Duration.ofMinutes(15L * i));
       var local = at.atZone(ZoneOffset.UTC);
       var works = local.getDayOfWeek().getValue() <= 5 && local.getHour() / 8 == 1;
-      samples.add(new Sample(at, (works ? 1000 : 100) * (1 + (i % 5 - 2) * 0.025)));
+      samples.add(new TimeSeriesSample(at, (works ? 1000 : 100) * (1 + (i % 5 - 2) * 0.025)));
     }
     return samples;
   }
 
   @Test
-  void whatIsUsualDependsOnTheHourOfTheWeek() {
-    var baseline = Baseline.learn(weeks(4), ZoneOffset.UTC);
+  void baselineDependsOnHourOfWeek() {
+    var baseline = WeeklyBaseline.learn(weeks(4), ZoneOffset.UTC);
     var monday = baseline.at(NOW);
     assertThat(monday).isNotNull();
     assertThat(monday.median()).isCloseTo(1000, within(30.0));
     assertThat(monday.deviation()).isBetween(10.0, 100.0);
     assertThat(monday.samples()).isEqualTo(16);
     assertThat(baseline.at(NOW.minus(Duration.ofDays(1))).median()).isCloseTo(100, within(5.0));
-    var elsewhere = Baseline.learn(weeks(4), ZoneId.of("Asia/Tokyo")).at(NOW);
+    var elsewhere = WeeklyBaseline.learn(weeks(4), ZoneId.of("Asia/Tokyo")).at(NOW);
     assertThat(elsewhere.median()).as("the same moment").isCloseTo(1000, within(30.0));
   }
 
   @Test
-  void withoutTwoWeeksNothingIsUsual() {
-    assertThat(Baseline.learn(weeks(1), ZoneOffset.UTC).at(NOW)).isNull();
-    assertThat(Baseline.learn(List.of(), ZoneOffset.UTC).at(NOW)).isNull();
+  void baselineNeedsTwoWeeks() {
+    assertThat(WeeklyBaseline.learn(weeks(1), ZoneOffset.UTC).at(NOW)).isNull();
+    assertThat(WeeklyBaseline.learn(List.of(), ZoneOffset.UTC).at(NOW)).isNull();
   }
 
   @Test
-  void anHourThatWasSeenTooSeldomIsSpokenForByTheSameHourOfAllDaysOrByAll() {
-    var daily = new ArrayList<Sample>();
+  void sparseHourFallsBack() {
+    var daily = new ArrayList<TimeSeriesSample>();
     for (var day = 0; day < 28; day++) {
-      daily.add(new Sample(NOW.minus(Duration.ofDays(day)), day % 2 == 0 ? 10 : 12));
-      daily.add(new Sample(NOW.minus(Duration.ofDays(day)).plus(Duration.ofHours(5)), 99));
+      daily.add(new TimeSeriesSample(NOW.minus(Duration.ofDays(day)), day % 2 == 0 ? 10 : 12));
+      daily.add(new TimeSeriesSample(NOW.minus(Duration.ofDays(day)).plus(Duration.ofHours(5)), 99));
     }
-    var baseline = Baseline.learn(daily, ZoneOffset.UTC);
-    assertThat(baseline.at(NOW)).isEqualTo(new Baseline.Usual(11, 1.4826, 28));
+    var baseline = WeeklyBaseline.learn(daily, ZoneOffset.UTC);
+    assertThat(baseline.at(NOW)).isEqualTo(new WeeklyBaseline.Expectation(11, 1.4826, 28));
     assertThat(baseline.at(NOW.plus(Duration.ofHours(2))).samples()).isEqualTo(56);
   }
 
-  private static Load load(int minutesAgo, double iops, double queue, @Nullable Double latency) {
-    return new Load(
+  private static DiskLoadSample load(int minutesAgo, double iops, double queue, @Nullable Double latency) {
+    return new DiskLoadSample(
         NOW.minus(Duration.ofMinutes(minutesAgo)),
         new DiskRates(iops, 0, 0, 0, latency, null, queue, 1));
   }
 
-  private static List<Load> loads(double iops, double queue, @Nullable Double latency) {
-    var loads = new ArrayList<Load>();
+  private static List<DiskLoadSample> loads(double iops, double queue, @Nullable Double latency) {
+    var loads = new ArrayList<DiskLoadSample>();
     for (var minute = 12; minute >= 0; minute--) {
       loads.add(load(minute, iops, queue, latency));
     }
@@ -143,35 +143,35 @@ class PerformanceTest {
   }
 
   @Test
-  void fewerIopsAreAFaultOnlyWhenSomebodyWantsMore() {
-    var rule = PerformanceRule.IopsFall.standard();
-    var usual = new Baseline.Usual(1000, 50, 16);
-    assertThat(rule.judge(loads(400, 8, 0.02), usual, NOW))
+  void iopsDropRequiresDemand() {
+    var rule = PerformanceRule.IopsDrop.defaults();
+    var usual = new WeeklyBaseline.Expectation(1000, 50, 16);
+    assertThat(rule.evaluate(loads(400, 8, 0.02), usual, NOW))
         .isEqualTo(
             new PerformanceRule.Verdict(
                 true,
                 "400 IOPS over 10 minutes at queue depth 8.0; the baseline for this hour is 1000"));
-    assertThat(rule.judge(loads(400, 0.2, 0.0005), usual, NOW).broken()).as("idle").isFalse();
-    assertThat(rule.judge(loads(600, 8, 0.01), usual, NOW).broken()).as("enough").isFalse();
-    assertThat(rule.judge(loads(400, 8, 0.02), null, NOW).broken()).as("unknown").isFalse();
-    assertThat(rule.judge(List.of(load(1, 400, 8, 0.02)), usual, NOW).broken()).isFalse();
-    var erratic = new Baseline.Usual(1000, 300, 16);
-    assertThat(rule.judge(loads(400, 8, 0.02), erratic, NOW).broken()).as("noise").isFalse();
+    assertThat(rule.evaluate(loads(400, 0.2, 0.0005), usual, NOW).violated()).as("idle").isFalse();
+    assertThat(rule.evaluate(loads(600, 8, 0.01), usual, NOW).violated()).as("enough").isFalse();
+    assertThat(rule.evaluate(loads(400, 8, 0.02), null, NOW).violated()).as("unknown").isFalse();
+    assertThat(rule.evaluate(List.of(load(1, 400, 8, 0.02)), usual, NOW).violated()).isFalse();
+    var erratic = new WeeklyBaseline.Expectation(1000, 300, 16);
+    assertThat(rule.evaluate(loads(400, 8, 0.02), erratic, NOW).violated()).as("noise").isFalse();
   }
 
   @Test
   void latencyIsAFaultWhenItStaysOverTheLimit() {
-    var rule = PerformanceRule.LatencyOver.standard();
-    assertThat(rule.judge(loads(50, 8, 0.15), null, NOW))
+    var rule = PerformanceRule.HighLatency.defaults();
+    assertThat(rule.evaluate(loads(50, 8, 0.15), null, NOW))
         .isEqualTo(
             new PerformanceRule.Verdict(
                 true, "latency was at least 150 ms for 5 minutes; the limit is 100 ms"));
-    assertThat(rule.judge(loads(50, 8, 0.1), null, NOW).broken()).isFalse();
-    assertThat(rule.judge(loads(0, 0, null), null, NOW).broken()).isFalse();
+    assertThat(rule.evaluate(loads(50, 8, 0.1), null, NOW).violated()).isFalse();
+    assertThat(rule.evaluate(loads(0, 0, null), null, NOW).violated()).isFalse();
     var once = loads(50, 8, 0.15);
     once.set(10, load(2, 50, 8, 0.01));
-    assertThat(rule.judge(once, null, NOW).broken()).as("fell in between").isFalse();
-    assertThat(rule.judge(loads(50, 8, 0.15).subList(9, 13), null, NOW).broken())
+    assertThat(rule.evaluate(once, null, NOW).violated()).as("fell in between").isFalse();
+    assertThat(rule.evaluate(loads(50, 8, 0.15).subList(9, 13), null, NOW).violated())
         .as("not for that long yet")
         .isFalse();
   }

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /// Runs the inherited tests against PostgreSQL.
 @Nightly
-class SamplesInPostgresIT extends SamplesTest {
+class SamplesInPostgresIT extends TimeSeriesStoreTest {
   private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// Runs the inherited tests against PostgreSQL.
-class TuningResultsInPostgresIT extends TuningResultsTest {
+class TuningResultsInPostgresIT extends TuningResultStoreTest {
   private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),

@@ -25,8 +25,8 @@ final class ByteMath {
   }
 
   static long plus(long left, long right) {
-    var sum = left + right;
-    return sum < left ? Long.MAX_VALUE : sum;
+    var saturatedAdd = left + right;
+    return saturatedAdd < left ? Long.MAX_VALUE : saturatedAdd;
   }
 
   static long roundUp(long value, long unit) {
@@ -39,7 +39,7 @@ final class ByteMath {
   }
 
   /// How many whole parts cover `value`.
-  static long parts(long value, long part) {
+  static long ceilDiv(long value, long part) {
     return value / part + (value % part == 0 ? 0 : 1);
   }
 }

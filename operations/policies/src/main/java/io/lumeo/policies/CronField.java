@@ -37,7 +37,7 @@ enum CronField {
   }
 
   /// The title with its article.
-  String one() {
+  String withArticle() {
     return (this == HOUR ? "an " : "a ") + title;
   }
 
@@ -46,7 +46,7 @@ enum CronField {
   }
 
   /// The value of a name in any case, or -1 when there is none of that name.
-  int named(String name) {
+  int valueOfName(String name) {
     var index = List.of(names.split(" ")).indexOf(name.toUpperCase(Locale.ROOT));
     return index < 0 ? -1 : index + minimum;
   }

@@ -47,9 +47,9 @@ final class CronParser {
     var daysOfWeek = field(CronField.DAY_OF_WEEK);
     skipSpaces();
     if (at < text.length()) {
-      throw wrong(at, "unexpected text after the fifth field; seconds and years are not supported");
+      throw syntaxError(at, "unexpected text after the fifth field; seconds and years are not supported");
     }
-    requireADate(daysOfMonth, months, dayColumn);
+    requirePossibleDate(daysOfMonth, months, dayColumn);
     return new CronSchedule(expression, minutes, hours, daysOfMonth, months, daysOfWeek);
   }
 
@@ -58,16 +58,16 @@ final class CronParser {
     var name = text.substring(start).strip();
     var meaning = NICKNAMES.get(name);
     if (meaning == null) {
-      throw wrong(
+      throw syntaxError(
           start, "unknown shortcut %s; use %s".formatted(name, String.join(", ", NICKNAMES.keySet())));
     }
     return new CronParser(expression, meaning, id).schedule();
   }
 
-  private CronSet field(CronField field) {
+  private CronFieldValues field(CronField field) {
     skipSpaces();
     if (at == text.length()) {
-      throw wrong(
+      throw syntaxError(
           at,
           "the %s is missing; write minute, hour, day of the month, month and day of the week"
               .formatted(field.title));
@@ -82,11 +82,11 @@ final class CronParser {
       } else {
         bits |= item(field);
       }
-    } while (take(','));
+    } while (consume(','));
     if (at < text.length() && !Character.isWhitespace(peek())) {
-      throw wrong(at, "unexpected \"%c\" in the %s".formatted(text.charAt(at), field.title));
+      throw syntaxError(at, "unexpected \"%c\" in the %s".formatted(text.charAt(at), field.title));
     }
-    return new CronSet(sundayOnce(field, bits), open, last);
+    return new CronFieldValues(sundayOnce(field, bits), open, last);
   }
 
   private static long sundayOnce(CronField field, long bits) {
@@ -97,7 +97,7 @@ final class CronParser {
   /// step if wanted; `5/15` counts from 5 to the end.
   private long item(CronField field) {
     var start = at;
-    if (take('*') || (field.isDay() && take('?'))) {
+    if (consume('*') || (field.isDay() && consume('?'))) {
       return every(field.minimum, field.last(), step(field.minimum, field.last(), 1), 0);
     }
     if (isWord("H")) {
@@ -105,7 +105,7 @@ final class CronParser {
       return hashed(field);
     }
     var low = value(field, false);
-    if (take('-')) {
+    if (consume('-')) {
       var high = value(field, true);
       requireOrder(low, high, start);
       return every(low, high, step(low, high, 1), 0);
@@ -119,7 +119,7 @@ final class CronParser {
   private long hashed(CronField field) {
     var low = field.minimum;
     var high = field.lastForHash();
-    if (take('(')) {
+    if (consume('(')) {
       var start = at;
       low = value(field, false);
       require('-', "a range such as H(0-29) needs its end");
@@ -142,16 +142,16 @@ final class CronParser {
 
   /// The step that is written here, or `otherwise`.
   private int step(int low, int high, int otherwise) {
-    if (!take('/')) {
+    if (!consume('/')) {
       return otherwise;
     }
     var start = at;
     var step = number("a step");
     if (step == 0) {
-      throw wrong(start, "the step must be at least 1");
+      throw syntaxError(start, "the step must be at least 1");
     }
     if (step > high - low) {
-      throw wrong(
+      throw syntaxError(
           start,
           "a step of %d selects only one value from %d to %d; use that value instead".formatted(step, low, high));
     }
@@ -166,20 +166,20 @@ final class CronParser {
         at++;
       }
       var name = text.substring(start, at);
-      var value = field.named(name);
+      var value = field.valueOfName(name);
       if (value < 0) {
-        throw wrong(start, "%s is not %s; use %s".formatted(name, field.one(), field.allowed()));
+        throw syntaxError(start, "%s is not %s; use %s".formatted(name, field.withArticle(), field.allowed()));
       }
       return end && field == CronField.DAY_OF_WEEK && value == 0 ? 7 : value;
     }
-    var value = number(field.one());
+    var value = number(field.withArticle());
     if (value < field.minimum || value > field.maximum) {
-      throw wrong(start, "%d is not %s; use %s".formatted(value, field.one(), field.allowed()));
+      throw syntaxError(start, "%d is not %s; use %s".formatted(value, field.withArticle(), field.allowed()));
     }
     return value;
   }
 
-  private int number(String what) {
+  private int number(String expected) {
     var start = at;
     var value = 0;
     while (peek() >= '0' && peek() <= '9' && at - start < 6) {
@@ -187,32 +187,32 @@ final class CronParser {
       at++;
     }
     if (at == start) {
-      throw wrong(
+      throw syntaxError(
           at,
           at == text.length()
-              ? "%s is missing at the end".formatted(what)
-              : "unexpected \"%c\"; expected %s".formatted(text.charAt(at), what));
+              ? "%s is missing at the end".formatted(expected)
+              : "unexpected \"%c\"; expected %s".formatted(text.charAt(at), expected));
     }
     return value;
   }
 
   private void requireOrder(int low, int high, int start) {
     if (high < low) {
-      throw wrong(
+      throw syntaxError(
           start,
           "the range ends at %d, before it begins at %d; write two ranges".formatted(high, low));
     }
   }
 
   private void require(char expected, String problem) {
-    if (!take(expected)) {
-      throw wrong(at, "%s; \"%c\" is missing".formatted(problem, expected));
+    if (!consume(expected)) {
+      throw syntaxError(at, "%s; \"%c\" is missing".formatted(problem, expected));
     }
   }
 
   /// Rejects impossible dates: a job for 31 February would silently never run.
-  private void requireADate(CronSet days, CronSet months, int column) {
-    if (days.last()) {
+  private void requirePossibleDate(CronFieldValues days, CronFieldValues months, int column) {
+    if (days.lastDay()) {
       return;
     }
     for (var month : Month.values()) {
@@ -220,7 +220,7 @@ final class CronParser {
         return;
       }
     }
-    throw wrong(
+    throw syntaxError(
         column,
         "none of the selected months has a day %d, so it would never run; use L for the last day"
             .formatted(days.first()));
@@ -232,7 +232,7 @@ final class CronParser {
         && (at + 1 == text.length() || !Character.isLetterOrDigit(text.charAt(at + 1)));
   }
 
-  private boolean take(char expected) {
+  private boolean consume(char expected) {
     if (peek() != expected) {
       return false;
     }
@@ -250,7 +250,7 @@ final class CronParser {
     }
   }
 
-  private CronSyntaxException wrong(int index, String problem) {
+  private CronSyntaxException syntaxError(int index, String problem) {
     return new CronSyntaxException(expression, index + 1, problem);
   }
 }

@@ -30,19 +30,19 @@ import org.jspecify.annotations.Nullable;
 ///   with `*` (or is `H/n`): `*/15` means every quarter of an hour that passes.
 public final class CronSchedule {
   private final String expression;
-  private final CronSet minutes;
-  private final CronSet hours;
-  private final CronSet daysOfMonth;
-  private final CronSet months;
-  private final CronSet daysOfWeek;
+  private final CronFieldValues minutes;
+  private final CronFieldValues hours;
+  private final CronFieldValues daysOfMonth;
+  private final CronFieldValues months;
+  private final CronFieldValues daysOfWeek;
 
   CronSchedule(
       String expression,
-      CronSet minutes,
-      CronSet hours,
-      CronSet daysOfMonth,
-      CronSet months,
-      CronSet daysOfWeek) {
+      CronFieldValues minutes,
+      CronFieldValues hours,
+      CronFieldValues daysOfMonth,
+      CronFieldValues months,
+      CronFieldValues daysOfWeek) {
     this.expression = expression;
     this.minutes = minutes;
     this.hours = hours;
@@ -141,7 +141,7 @@ public final class CronSchedule {
   }
 
   private boolean isInterval() {
-    return minutes.open() || hours.open();
+    return minutes.wildcard() || hours.wildcard();
   }
 
   /// The first local minute at or after `from` that all fields allow.
@@ -183,9 +183,9 @@ public final class CronSchedule {
     }
     var byMonth =
         daysOfMonth.has(date.getDayOfMonth())
-            || (daysOfMonth.last() && date.getDayOfMonth() == date.lengthOfMonth());
+            || (daysOfMonth.lastDay() && date.getDayOfMonth() == date.lengthOfMonth());
     var byWeek = daysOfWeek.has(date.getDayOfWeek().getValue() % 7);
-    var both = daysOfMonth.open() || daysOfWeek.open();
+    var both = daysOfMonth.wildcard() || daysOfWeek.wildcard();
     return both ? byMonth && byWeek : byMonth || byWeek;
   }
 

@@ -11,14 +11,14 @@ public sealed interface GrowthDecision {
   String reason();
 
   /// No growth is needed, or it has to wait.
-  record Nothing(String reason) implements GrowthDecision {}
+  record NoAction(String reason) implements GrowthDecision {}
 
   /// Extend the object.
   ///
   /// @param fromBytes the current size
   /// @param toBytes the new size, larger by a multiple of the allocation unit
-  /// @param takenBytes the volume group space needed, including mirrors and the metadata spare
-  record Grow(long fromBytes, long toBytes, long takenBytes, String reason)
+  /// @param allocatedBytes the volume group space needed, including mirrors and the metadata spare
+  record Grow(long fromBytes, long toBytes, long allocatedBytes, String reason)
       implements GrowthDecision {}
 
   /// Add these devices to the group first, and then decide again.
@@ -28,21 +28,21 @@ public sealed interface GrowthDecision {
   ///
   /// @param missingBytes the additional free space needed in the volume group; 0 if space is not
   ///     the cause
-  /// @param help suggested fixes, one sentence each; no commands, since the system is unknown here
-  record Blocked(long missingBytes, String reason, List<String> help) implements GrowthDecision {}
+  /// @param suggestions suggested fixes, one sentence each; no commands, since the system is unknown here
+  record Blocked(long missingBytes, String reason, List<String> suggestions) implements GrowthDecision {}
 
   /// The storage system auto-extends the object.
   ///
-  /// @param tell the settings to apply first, or null if they are in effect
+  /// @param settingsToApply the settings to apply first, or null if they are in effect
   /// @param warnings reasons why the system will not extend it
-  /// @param beyond the rule's limits that the system's next step would exceed
+  /// @param exceededLimits the rule's limits that the system's next step would exceed
   record Delegated(
-      String reason, Pool.@Nullable AutoExtendRule tell, List<String> warnings, List<String> beyond)
+      String reason, Pool.@Nullable AutoExtendRule settingsToApply, List<String> warnings, List<String> exceededLimits)
       implements GrowthDecision {
 
     public Delegated {
       warnings = List.copyOf(warnings);
-      beyond = List.copyOf(beyond);
+      exceededLimits = List.copyOf(exceededLimits);
     }
   }
 }

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 public record GrowthRule(
     Mode mode,
     int thresholdPercent,
-    Amount step,
+    SizeOrPercent step,
     @Nullable Long maximumBytes,
     Duration coolDown,
-    Amount reserve,
+    SizeOrPercent reserve,
     Duration leadTime) {
 
   /// The party that performs extensions. Never both, or the pool would be extended twice.
@@ -31,11 +31,11 @@ public record GrowthRule(
   }
 
   public GrowthRule {
-    var step0 = step.equals(new Amount.Bytes(0)) || step.equals(new Amount.Percent(0));
+    var step0 = step.equals(new SizeOrPercent.Bytes(0)) || step.equals(new SizeOrPercent.Percent(0));
     if (thresholdPercent < 1 || thresholdPercent > 99 || step0) {
       throw new IllegalArgumentException(
           "invalid step %s or threshold %d %%: expected a step above 0 and a threshold of 1 to 99"
-              .formatted(step.words(), thresholdPercent));
+              .formatted(step.format(), thresholdPercent));
     }
     if (coolDown.isNegative() || leadTime.isNegative()) {
       throw new IllegalArgumentException(
@@ -49,7 +49,7 @@ public record GrowthRule(
   }
 
   /// The default rule: earlier for metadata and snapshot stores, where running full is worse.
-  public static GrowthRule standard(GrowthTarget target) {
+  public static GrowthRule defaults(GrowthTarget target) {
     var threshold =
         switch (target) {
           case POOL_DATA, FILE_SYSTEM -> 80;
@@ -58,10 +58,10 @@ public record GrowthRule(
     return new GrowthRule(
         Mode.MANAGED,
         threshold,
-        new Amount.Percent(20),
+        new SizeOrPercent.Percent(20),
         null,
         Duration.ofMinutes(10),
-        new Amount.Percent(5),
+        new SizeOrPercent.Percent(5),
         Duration.ofHours(1));
   }
 }

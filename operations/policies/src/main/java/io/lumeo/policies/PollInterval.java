@@ -7,48 +7,48 @@ import org.jspecify.annotations.Nullable;
 /// The adaptive interval between usage polls, with its reason.
 public record PollInterval(Duration interval, String reason) {
   /// The reason on most hosts most of the time.
-  public static final String CALM = "nothing is filling";
+  public static final String IDLE_REASON = "nothing is filling";
 
   /// The least number of polls before something can be full.
   private static final int POLLS_BEFORE_FULL = 20;
 
   /// Polling may use 1 % of the interval.
-  private static final int COST_SHARE = 100;
+  private static final int INTERVAL_TO_COST_RATIO = 100;
 
   /// Chooses an interval.
   ///
   /// @param base the configured interval
-  /// @param shortest the lower bound, positive
-  /// @param longest the upper bound
+  /// @param minimum the lower bound, positive
+  /// @param maximum the upper bound
   /// @param timeToFull the shortest time to full, or null if nothing is filling
   /// @param lastCost the CPU time of the last poll
   public static PollInterval choose(
       Duration base,
-      Duration shortest,
-      Duration longest,
+      Duration minimum,
+      Duration maximum,
       @Nullable Duration timeToFull,
       Duration lastCost) {
-    var wanted = wanted(base, longest, timeToFull);
-    var affordable = lastCost.multipliedBy(COST_SHARE);
+    var wanted = wanted(base, maximum, timeToFull);
+    var affordable = lastCost.multipliedBy(INTERVAL_TO_COST_RATIO);
     if (wanted.interval().compareTo(affordable) < 0 && !isUrgent(base, timeToFull)) {
       wanted =
           new PollInterval(
               affordable,
               "a poll takes %d ms, and polling is limited to 1 %% of the time".formatted(lastCost.toMillis()));
     }
-    if (wanted.interval().compareTo(shortest) < 0) {
-      return new PollInterval(shortest, wanted.reason());
+    if (wanted.interval().compareTo(minimum) < 0) {
+      return new PollInterval(minimum, wanted.reason());
     }
-    return wanted.interval().compareTo(longest) > 0
-        ? new PollInterval(longest, wanted.reason())
+    return wanted.interval().compareTo(maximum) > 0
+        ? new PollInterval(maximum, wanted.reason())
         : wanted;
   }
 
   private static PollInterval wanted(
-      Duration base, Duration longest, @Nullable Duration timeToFull) {
+      Duration base, Duration maximum, @Nullable Duration timeToFull) {
     if (timeToFull == null) {
       var twice = base.multipliedBy(2);
-      return new PollInterval(twice.compareTo(longest) < 0 ? twice : longest, CALM);
+      return new PollInterval(twice.compareTo(maximum) < 0 ? twice : maximum, IDLE_REASON);
     }
     return isUrgent(base, timeToFull)
         ? new PollInterval(

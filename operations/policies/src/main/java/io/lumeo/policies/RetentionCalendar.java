@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 ///   known of snapshots or deletions. Null if the calendar is complete
 public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
   /// The most runs simulated, so that a page can wait for the result.
-  private static final int MOST_RUNS = 6000;
+  private static final int MAX_RUNS = 6000;
 
   /// Each run judges all snapshots, so the work is quadratic. This suffices for all runs with 80
   /// snapshots.
-  private static final int MOST_VERDICTS = 500_000;
+  private static final int MAX_VERDICTS = 500_000;
 
   /// A later deletion counts as never.
-  private static final Duration FARTHEST = Duration.ofDays(800);
+  private static final Duration HORIZON = Duration.ofDays(800);
 
   public RetentionCalendar {
     days = List.copyOf(days);
@@ -53,15 +53,15 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
   ///
   /// @param days how many the calendar has, at least 1
   public static RetentionCalendar of(
-      Timetable timetable, RetentionPolicy policy, Instant from, int days) {
+      JobSchedule timetable, RetentionPolicy policy, Instant from, int days) {
     var simulation = new Simulation(policy);
     var end = from.plus(Duration.ofDays(days));
-    var farthest = from.plus(FARTHEST);
+    var horizon = from.plus(HORIZON);
     var at = timetable.next(from);
     for (var runs = 0;
-        at.isBefore(farthest) && (at.isBefore(end) || !simulation.isOver());
+        at.isBefore(horizon) && (at.isBefore(end) || !simulation.isFinished());
         runs++) {
-      if (runs >= MOST_RUNS || simulation.verdicts >= MOST_VERDICTS) {
+      if (runs >= MAX_RUNS || simulation.verdicts >= MAX_VERDICTS) {
         return new RetentionCalendar(simulation.days(timetable), at);
       }
       simulation.run(at, at.isBefore(end));
@@ -73,7 +73,7 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
   /// The state of the simulation.
   private static final class Simulation {
     private final RetentionPolicy policy;
-    private final List<SnapshotFacts> there = new ArrayList<>();
+    private final List<RetentionCandidate> existing = new ArrayList<>();
     private final Map<String, Snapshot> wanted = new TreeMap<>();
     private final Map<String, Snapshot> open = new HashMap<>();
     private int verdicts;
@@ -85,16 +85,16 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
     /// @param isShown whether the calendar has this day
     void run(Instant at, boolean isShown) {
       var name = at.toString();
-      there.add(SnapshotFacts.planned(name, "volume", at, policy.id()));
+      existing.add(RetentionCandidate.planned(name, "volume", at, policy.id()));
       if (isShown) {
         open.put(name, new Snapshot(at, null, List.of()));
       }
-      verdicts += there.size();
-      for (var verdict : Retention.plan(there, policy, at).verdicts()) {
+      verdicts += existing.size();
+      for (var verdict : RetentionPlanner.plan(existing, policy, at).verdicts()) {
         var snapshot = verdict.snapshot();
         var shown = open.get(snapshot.name());
         if (!verdict.keep()) {
-          there.remove(snapshot);
+          existing.remove(snapshot);
         }
         if (shown != null && verdict.keep()) {
           open.put(snapshot.name(), new Snapshot(shown.at(), null, verdict.reasons()));
@@ -106,11 +106,11 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
     }
 
     /// Whether nothing that is shown can still be deleted.
-    boolean isOver() {
+    boolean isFinished() {
       return open.isEmpty();
     }
 
-    List<Day> days(Timetable timetable) {
+    List<Day> days(JobSchedule timetable) {
       wanted.putAll(open);
       var days = new TreeMap<LocalDate, List<Snapshot>>();
       wanted

@@ -17,7 +17,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
   /// The verdict on one snapshot.
   ///
   /// @param reasons at least one, each a sentence without its full stop
-  public record Verdict(SnapshotFacts snapshot, boolean keep, List<String> reasons) {
+  public record Verdict(RetentionCandidate snapshot, boolean keep, List<String> reasons) {
 
     public Verdict {
       reasons = List.copyOf(reasons);
@@ -25,7 +25,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
   }
 
   /// The snapshots to delete, oldest first, so that an interruption does the least harm.
-  public List<SnapshotFacts> deletions() {
+  public List<RetentionCandidate> deletions() {
     return verdicts.reversed().stream()
         .filter(verdict -> !verdict.keep())
         .map(Verdict::snapshot)
@@ -33,7 +33,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
   }
 
   /// The snapshots to keep.
-  public List<SnapshotFacts> kept() {
+  public List<RetentionCandidate> kept() {
     return verdicts.stream().filter(Verdict::keep).map(Verdict::snapshot).toList();
   }
 }

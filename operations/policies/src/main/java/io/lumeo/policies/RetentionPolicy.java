@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
 /// @param within snapshots younger than this are kept; may be null
 /// @param minimum the number of snapshots that deletion always leaves, at least 1
 /// @param clockLimit a larger clock jump suspends deletion
-/// @param ceiling the snapshot count at which creation stops, because deletion is evidently failing
+/// @param limit the snapshot count at which creation stops, because deletion is evidently failing
 public record RetentionPolicy(
     String id,
     ZoneId zone,
-    Map<Bucket, Integer> buckets,
+    Map<RetentionPeriod, Integer> buckets,
     Pick pick,
     int last,
     @Nullable Duration within,
     int minimum,
     Duration clockLimit,
-    int ceiling) {
+    int limit) {
 
   /// The upper bound of every count.
   public static final int MAX_KEPT = 100_000;
@@ -41,7 +41,7 @@ public record RetentionPolicy(
   }
 
   public RetentionPolicy {
-    PolicyId.require(id);
+    PolicyIdValidator.require(id);
     buckets = sorted(buckets);
     var counts = buckets.values().stream().allMatch(count -> count >= 1);
     var ages = (within == null || within.isPositive()) && clockLimit.isPositive();
@@ -54,67 +54,67 @@ public record RetentionPolicy(
       throw new IllegalArgumentException(
           "policy %s would keep nothing; give hourly … yearly, last, or within".formatted(id));
     }
-    var most = last;
+    var maxKept = last;
     for (var count : buckets.values()) {
-      most += count;
+      maxKept += count;
     }
-    most = Math.max(minimum, most);
-    if (ceiling <= most) {
+    maxKept = Math.max(minimum, maxKept);
+    if (limit <= maxKept) {
       throw new IllegalArgumentException(
           "policy %s keeps up to %d snapshots, but its limit is %d; raise the limit"
-              .formatted(id, most, ceiling));
+              .formatted(id, maxKept, limit));
     }
   }
 
-  private static Map<Bucket, Integer> sorted(Map<Bucket, Integer> buckets) {
-    var sorted = new EnumMap<Bucket, Integer>(Bucket.class);
+  private static Map<RetentionPeriod, Integer> sorted(Map<RetentionPeriod, Integer> buckets) {
+    var sorted = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
     sorted.putAll(buckets);
     return Collections.unmodifiableMap(sorted);
   }
 
   /// How many buckets of a kind keep a snapshot; 0 for none.
-  public int count(Bucket bucket) {
+  public int count(RetentionPeriod bucket) {
     return buckets.getOrDefault(bucket, 0);
   }
 
   /// The newest of 7 days, 4 weeks and 12 months in UTC, and never fewer than 2.
-  public static RetentionPolicy standard(String id) {
-    return of(id, Map.of(Bucket.DAY, 7, Bucket.WEEK, 4, Bucket.MONTH, 12));
+  public static RetentionPolicy defaults(String id) {
+    return of(id, Map.of(RetentionPeriod.DAY, 7, RetentionPeriod.WEEK, 4, RetentionPeriod.MONTH, 12));
   }
 
   /// Keeps the newest snapshot of the given periods in UTC, and at least 2.
-  public static RetentionPolicy of(String id, Map<Bucket, Integer> buckets) {
+  public static RetentionPolicy of(String id, Map<RetentionPeriod, Integer> buckets) {
     return new RetentionPolicy(
         id, ZoneOffset.UTC, buckets, Pick.NEWEST, 0, null, 2, Duration.ofHours(6), 1000);
   }
 
   /// Returns a copy with another time zone.
-  public RetentionPolicy in(ZoneId zone) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+  public RetentionPolicy withZone(ZoneId zone) {
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 
   /// Returns a copy that keeps the newest or the oldest snapshot of each period.
-  public RetentionPolicy picking(Pick pick) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+  public RetentionPolicy withPick(Pick pick) {
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 
   /// Returns a copy that also keeps the newest `last` snapshots.
   public RetentionPolicy withLast(int last) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 
   /// Returns a copy that also keeps snapshots younger than `within`.
   public RetentionPolicy withWithin(Duration within) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 
   /// Returns a copy that keeps at least `minimum` snapshots.
   public RetentionPolicy withMinimum(int minimum) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 
   /// Returns a copy with another snapshot limit.
-  public RetentionPolicy withCeiling(int ceiling) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
+  public RetentionPolicy withLimit(int limit) {
+    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
   }
 }

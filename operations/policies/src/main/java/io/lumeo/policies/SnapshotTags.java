@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotTags {
 
   private static final String POLICY = "lumeo.policy=";
-  private static final String OF = "lumeo.of=";
+  private static final String SOURCE_VOLUME = "lumeo.of=";
   private static final String SCHEDULED = "lumeo.scheduled=";
   private static final String HOLD = "lumeo.hold=";
   private static final String CLASS = "lumeo.class=";
@@ -32,12 +32,12 @@ public final class SnapshotTags {
   ///
   /// @param volume the uuid of the source volume
   /// @param classes display labels
-  public static SortedSet<String> of(RunKey run, String volume, SortedSet<String> classes) {
+  public static SortedSet<String> of(PolicyRunKey run, String volume, SortedSet<String> classes) {
     var tags = new TreeSet<String>();
     tags.add(VolumeTags.MANAGED);
     tags.add(POLICY + run.policy());
     tags.add(SCHEDULED + run.scheduledAt().getEpochSecond());
-    tags.add(OF + volume);
+    tags.add(SOURCE_VOLUME + volume);
     classes.forEach(name -> tags.add(CLASS + name));
     return tags;
   }
@@ -45,15 +45,15 @@ public final class SnapshotTags {
   /// Returns the tags of a replicated snapshot.
   ///
   /// @param id the derived policy id that owns it at the destination
-  public static SortedSet<String> ofCopy(SnapshotFacts snapshot, RunKey run, String id) {
-    var tags = of(new RunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
+  public static SortedSet<String> ofCopy(RetentionCandidate snapshot, PolicyRunKey run, String id) {
+    var tags = of(new PolicyRunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
     tags.remove(VolumeTags.MANAGED); // added by the driver that creates it
     return tags;
   }
 
   /// Adds the name and permission with which a policy's snapshot is created, for [#isModified]. The
   /// tags of other snapshots are returned unchanged.
-  public static SortedSet<String> createdAs(SortedSet<String> tags, String name, boolean readOnly) {
+  public static SortedSet<String> withCreationTags(SortedSet<String> tags, String name, boolean readOnly) {
     var all = new TreeSet<>(tags);
     if (VolumeTags.hasPolicy(tags)) {
       all.removeIf(tag -> tag.startsWith(NAME));
@@ -99,20 +99,20 @@ public final class SnapshotTags {
   /// since the policy's selection may have changed.
   ///
   /// @param tags the tags of each existing snapshot
-  public static boolean isWholeGroup(Collection<SortedSet<String>> tags) {
+  public static boolean isCompleteGroup(Collection<SortedSet<String>> tags) {
     return !tags.isEmpty() && tags.stream().allMatch(of -> of.contains(ofGroup(tags.size())));
   }
 
   /// The run that made a snapshot, or null when none did.
-  public static @Nullable RunKey run(SortedSet<String> tags) {
+  public static @Nullable PolicyRunKey run(SortedSet<String> tags) {
     var policy = value(tags, POLICY);
     var scheduled = value(tags, SCHEDULED);
     if (policy == null || scheduled == null) {
       return null;
     }
     // Tags are untrusted input.
-    return PolicyId.isOne(policy) && scheduled.matches("-?\\d{1,11}")
-        ? new RunKey(policy, Instant.ofEpochSecond(Long.parseLong(scheduled)))
+    return PolicyIdValidator.isValid(policy) && scheduled.matches("-?\\d{1,11}")
+        ? new PolicyRunKey(policy, Instant.ofEpochSecond(Long.parseLong(scheduled)))
         : null;
   }
 
@@ -120,27 +120,27 @@ public final class SnapshotTags {
   ///
   /// @param merging whether it is being merged into its origin
   /// @param underInspection whether it is being verified
-  public static SnapshotFacts read(Volume snapshot, boolean merging, boolean underInspection) {
+  public static RetentionCandidate read(Volume snapshot, boolean merging, boolean underInspection) {
     var tags = snapshot.tags();
-    var states = EnumSet.noneOf(SnapshotFacts.State.class);
+    var states = EnumSet.noneOf(RetentionCandidate.State.class);
     if (snapshot.open()) {
-      states.add(SnapshotFacts.State.OPEN);
+      states.add(RetentionCandidate.State.OPEN);
     }
     if (merging) {
-      states.add(SnapshotFacts.State.MERGING);
+      states.add(RetentionCandidate.State.MERGING);
     }
     if (isModified(snapshot)) {
-      states.add(SnapshotFacts.State.MODIFIED);
+      states.add(RetentionCandidate.State.MODIFIED);
     }
     if (underInspection) {
-      states.add(SnapshotFacts.State.UNDER_INSPECTION);
+      states.add(RetentionCandidate.State.UNDER_INSPECTION);
     }
     if (snapshot.health().state() == HealthStatus.State.INVALID) {
-      states.add(SnapshotFacts.State.INVALID);
+      states.add(RetentionCandidate.State.INVALID);
     }
-    var tagged = value(tags, OF);
+    var tagged = value(tags, SOURCE_VOLUME);
     var origin = snapshot.origin() == null ? "" : snapshot.origin();
-    return new SnapshotFacts(
+    return new RetentionCandidate(
         snapshot.uuid(),
         snapshot.name(),
         tagged == null ? origin : tagged,

@@ -12,6 +12,6 @@ class ByteMathTest {
     assertThat(ByteMath.plus(Long.MAX_VALUE, 1)).isEqualTo(Long.MAX_VALUE);
     assertThat(ByteMath.roundUp(Long.MAX_VALUE, 4096)).isEqualTo(Long.MAX_VALUE);
     assertThat(ByteMath.roundUp(4097, 4096)).isEqualTo(8192);
-    assertThat(ByteMath.parts(Long.MAX_VALUE, Long.MAX_VALUE)).isEqualTo(1);
+    assertThat(ByteMath.ceilDiv(Long.MAX_VALUE, Long.MAX_VALUE)).isEqualTo(1);
   }
 }

@@ -70,7 +70,7 @@ class CronDaylightSavingTest {
   }
 
   @Test
-  void whoStartsInTheMiddleOfTheSecondHourDoesNotRunItsFixedTimesAgain() {
+  void startInRepeatedHourDoesNotRepeatFixedTimes() {
     var schedule = CronSchedule.parse("10,50 2 * * *");
     assertThat(schedule.next(Instant.parse("2026-10-25T01:20:00Z"), BERLIN))
         .isEqualTo(Instant.parse("2026-10-26T01:10:00Z"));
@@ -113,13 +113,13 @@ class CronDaylightSavingTest {
   /// Report 25: the time zone of a schedule was not shown.
   @Test
   void aScheduleHasAZoneAndShowsIt() {
-    var utc = Timetable.of("nightly", "30 2 * * *");
-    var berlin = utc.in(BERLIN);
+    var utc = JobSchedule.of("nightly", "30 2 * * *");
+    var berlin = utc.withZone(BERLIN);
     var eve = Instant.parse("2026-07-01T12:00:00Z");
     assertThat(utc.next(eve)).isEqualTo(Instant.parse("2026-07-02T02:30:00Z"));
     assertThat(berlin.next(eve)).isEqualTo(Instant.parse("2026-07-02T00:30:00Z"));
-    assertThat(utc.show(utc.next(eve))).isEqualTo("2026-07-02 02:30 UTC");
-    assertThat(berlin.show(berlin.next(eve)))
+    assertThat(utc.format(utc.next(eve))).isEqualTo("2026-07-02 02:30 UTC");
+    assertThat(berlin.format(berlin.next(eve)))
         .isEqualTo("2026-07-02 02:30 Europe/Berlin (2026-07-02 00:30 UTC)");
   }
 
@@ -128,7 +128,7 @@ class CronDaylightSavingTest {
   void theNamesOfSnapshotsAreInUtcAndSortByTime() {
     var names =
         runs("0 * * * *", BERLIN, "2026-10-24T23:00:00Z", "2026-10-25T03:00:00Z").stream()
-            .map(run -> new RunKey("hourly", run).snapshotName("web"))
+            .map(run -> new PolicyRunKey("hourly", run).snapshotName("web"))
             .toList();
     assertThat(names)
         .isSorted()

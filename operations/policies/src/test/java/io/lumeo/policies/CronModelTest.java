@@ -18,9 +18,9 @@ class CronModelTest {
   private static final Duration AROUND = Duration.ofHours(27);
 
   @SeededTest(seeds = 8)
-  void aScheduleFindsTheMinutesThatLookingAtEachOneFindsRoundEveryChangeOfClocks(Random random) {
-    for (var zone : Zones.distinct()) {
-      var transitions = Zones.transitions(zone);
+  void matchesModelAroundTransitions(Random random) {
+    for (var zone : DistinctTimeZones.distinct()) {
+      var transitions = DistinctTimeZones.transitions(zone);
       if (transitions.isEmpty()) {
         continue;
       }
@@ -31,22 +31,22 @@ class CronModelTest {
   }
 
   @SeededTest(seeds = 8)
-  void aScheduleFindsTheMinutesThatLookingAtEachOneFindsAtAnyTime(Random random) {
-    for (var zone : Zones.distinct()) {
-      var minutes = Duration.between(Zones.BEGIN, Zones.END).toMinutes();
-      var begin = Zones.BEGIN.plus(Duration.ofMinutes(random.nextLong(minutes)));
+  void matchesModelAtAnyTime(Random random) {
+    for (var zone : DistinctTimeZones.distinct()) {
+      var minutes = Duration.between(DistinctTimeZones.BEGIN, DistinctTimeZones.END).toMinutes();
+      var begin = DistinctTimeZones.BEGIN.plus(Duration.ofMinutes(random.nextLong(minutes)));
       compare(NaiveCron.random(random), begin, begin.plus(Duration.ofDays(2)), zone);
     }
   }
 
   @SeededTest(seeds = 20)
   void theLatestIsTheOneWhoseNextIsLater(Random random) {
-    var zones = Zones.distinct();
+    var zones = DistinctTimeZones.distinct();
     for (var i = 0; i < 200; i++) {
       var zone = zones.get(random.nextInt(zones.size()));
       var cron = NaiveCron.random(random);
       var schedule = CronSchedule.parse(cron.text());
-      var at = Zones.BEGIN.plusMillis(random.nextLong(10L * 365 * 86_400_000));
+      var at = DistinctTimeZones.BEGIN.plusMillis(random.nextLong(10L * 365 * 86_400_000));
       var latest = schedule.latest(at, zone);
       assertThat(latest).as(cron.text()).isBeforeOrEqualTo(at);
       assertThat(schedule.next(latest, zone)).as(cron.text()).isAfter(at);
@@ -55,11 +55,11 @@ class CronModelTest {
   }
 
   @Test
-  void everyZoneIsLookedAt() {
-    assertThat(Zones.all()).hasSizeGreaterThan(590);
-    assertThat(Zones.distinct()).hasSizeGreaterThan(60);
+  void coversEveryZone() {
+    assertThat(DistinctTimeZones.all()).hasSizeGreaterThan(590);
+    assertThat(DistinctTimeZones.distinct()).hasSizeGreaterThan(60);
     for (var name : List.of("US/Eastern", "Asia/Kolkata", "Europe/Vienna", "Pacific/Apia")) {
-      assertThat(Zones.distinct()).contains(Zones.representative(ZoneId.of(name)));
+      assertThat(DistinctTimeZones.distinct()).contains(DistinctTimeZones.representative(ZoneId.of(name)));
     }
   }
 
@@ -67,8 +67,8 @@ class CronModelTest {
   void aDailyRunComesOnceForEveryDayOfTenYearsInEveryZone() {
     for (var time : List.of("30 2", "0 0", "0 3")) {
       var schedule = CronSchedule.parse(time + " * * *");
-      for (var zone : Zones.distinct()) {
-        var first = Zones.BEGIN.atZone(zone).toLocalDate().plusDays(1);
+      for (var zone : DistinctTimeZones.distinct()) {
+        var first = DistinctTimeZones.BEGIN.atZone(zone).toLocalDate().plusDays(1);
         var days = new ArrayList<LocalDate>();
         var begin = first.atStartOfDay(zone).toInstant();
         var end = first.plusYears(10).atStartOfDay(zone).toInstant();
@@ -87,8 +87,8 @@ class CronModelTest {
   void aQuarterOfAnHourIsAQuarterOfAnHourInEveryZoneWhateverTheClocksShow() {
     var quarter = Duration.ofMinutes(15);
     var schedule = CronSchedule.parse("*/15 * * * *");
-    for (var zone : Zones.distinct()) {
-      for (var transition : Zones.transitions(zone)) {
+    for (var zone : DistinctTimeZones.distinct()) {
+      for (var transition : DistinctTimeZones.transitions(zone)) {
         var runs = schedule.next(transition.getInstant().minusSeconds(7200), zone, 16);
         for (var i = 1; i < runs.size(); i++) {
           var between = Duration.between(runs.get(i - 1), runs.get(i));

@@ -44,19 +44,19 @@ class CronSyntaxTest {
           0 0 * * FRI-      | 13 | a day of the week is missing at the end
           9999999 * * * *   |  1 | 999999 is not a minute; use 0 to 59
           """)
-  void aMistakeIsNamedWithItsColumn(String expression, int column, String problem) {
-    var mistake =
+  void reportsErrorColumn(String expression, int column, String problem) {
+    var error =
         catchThrowableOfType(
             CronSyntaxException.class, () -> CronSchedule.parse(expression.strip()));
-    assertThat(mistake.problem()).isEqualTo(problem);
-    assertThat(mistake.column()).isEqualTo(column);
-    assertThat(mistake)
+    assertThat(error.problem()).isEqualTo(problem);
+    assertThat(error.column()).isEqualTo(column);
+    assertThat(error)
         .hasMessage(
             "invalid schedule \"%s\" at column %d: %s", expression.strip(), column, problem);
   }
 
   @Test
-  void nothingIsNoSchedule() {
+  void rejectsEmptyExpression() {
     assertThatThrownBy(() -> CronSchedule.parse("  ")).hasMessageContaining("minute is missing");
   }
 
@@ -135,7 +135,7 @@ class CronSyntaxTest {
   }
 
   @Test
-  void whatIsDrawnForAPolicyNeverChangesBetweenVersions() {
+  void hashedValuesAreStable() {
     assertThat(CronSchedule.parse("H H H(1-7) H H", "nightly").next(NEW_YEAR, ZoneOffset.UTC))
         .isEqualTo(Instant.parse("2026-03-02T11:35:00Z"));
   }

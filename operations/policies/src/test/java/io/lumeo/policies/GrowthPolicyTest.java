@@ -7,9 +7,9 @@ import io.lumeo.policies.GrowthDecision.AddDevices;
 import io.lumeo.policies.GrowthDecision.Blocked;
 import io.lumeo.policies.GrowthDecision.Delegated;
 import io.lumeo.policies.GrowthDecision.Grow;
-import io.lumeo.policies.GrowthDecision.Nothing;
-import io.lumeo.policies.GrowthFacts.Room;
-import io.lumeo.policies.GrowthFacts.SpareDevice;
+import io.lumeo.policies.GrowthDecision.NoAction;
+import io.lumeo.policies.GrowthInputs.BackingSpace;
+import io.lumeo.policies.GrowthInputs.SpareDevice;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
@@ -26,15 +26,15 @@ class GrowthPolicyTest {
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
   private static final Instant NOW = Instant.parse("2026-03-20T12:00:00Z");
-  private static final GrowthRule RULE = GrowthRule.standard(GrowthTarget.POOL_DATA);
+  private static final GrowthRule RULE = GrowthRule.defaults(GrowthTarget.POOL_DATA);
 
   @Test
   void belowItsThresholdNothingHappens() {
-    assertThat(decide(pool(100, 61))).isEqualTo(new Nothing("vg0/pool0 is 61 % full, below 80 %"));
+    assertThat(decide(pool(100, 61))).isEqualTo(new NoAction("vg0/pool0 is 61 % full, below 80 %"));
     assertThat(decide(pool(100, 61).timeToFull(Duration.ofDays(12))))
         .isEqualTo(
-            new Nothing("vg0/pool0 is 61 % full, below 80 %, and full in 12 d at the earliest"));
-    assertThat(decide(pool(0, 0))).isInstanceOf(Nothing.class);
+            new NoAction("vg0/pool0 is 61 % full, below 80 %, and full in 12 d at the earliest"));
+    assertThat(decide(pool(0, 0))).isInstanceOf(NoAction.class);
   }
 
   @Test
@@ -46,7 +46,7 @@ class GrowthPolicyTest {
 
   @Test
   void farAboveItsThresholdItTakesTheStepsThatBringItBelow() {
-    assertThat(grow(decide(pool(100, 99).rule(step(new Amount.Bytes(5 * GIB))))))
+    assertThat(grow(decide(pool(100, 99).rule(step(new SizeOrPercent.Bytes(5 * GIB))))))
         .returns(125 * GIB, Grow::toBytes)
         .returns(
             "vg0/pool0 is 99 % full, at or over 80 %; 5 steps of 5 GiB bring it below",
@@ -54,10 +54,10 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void whatFillsFastGrowsBySeveralStepsAndSaysWhy() {
-    var calm = pool(100, 80).rule(step(new Amount.Bytes(GIB))).filling(MIB);
+  void fastFillTakesSeveralSteps() {
+    var calm = pool(100, 80).rule(step(new SizeOrPercent.Bytes(GIB))).filling(MIB);
     assertThat(grow(decide(calm)).toBytes()).isEqualTo(101 * GIB);
-    var fast = pool(100, 80).rule(step(new Amount.Bytes(5 * GIB))).filling(10 * GIB);
+    var fast = pool(100, 80).rule(step(new SizeOrPercent.Bytes(5 * GIB))).filling(10 * GIB);
     assertThat(grow(decide(fast)))
         .returns(115 * GIB, Grow::toBytes)
         .returns(
@@ -65,17 +65,17 @@ class GrowthPolicyTest {
                 + " because it fills at 10 GiB per hour",
             Grow::reason);
     // A burst gets three more steps, and not the whole group.
-    var burst = pool(100, 80).rule(step(new Amount.Bytes(5 * GIB))).filling(4096 * GIB);
+    var burst = pool(100, 80).rule(step(new SizeOrPercent.Bytes(5 * GIB))).filling(4096 * GIB);
     assertThat(grow(decide(burst)).toBytes()).isEqualTo(120 * GIB);
   }
 
   @Test
-  void itGrowsBeforeItsThresholdWhenTheForecastFearsSo() {
+  void forecastTriggersEarlyExtension() {
     assertThat(grow(decide(pool(100, 50).timeToFull(Duration.ofMinutes(50)))).reason())
         .isEqualTo("vg0/pool0 is 50 % full and may be full in 50 min, within 1 h");
     assertThat(grow(decide(pool(100, 50).filling(60 * GIB))).reason())
         .startsWith("vg0/pool0 is 50 % full and may be full in 50 min, within 1 h");
-    assertThat(decide(pool(100, 50).timeToFull(Duration.ofHours(2)))).isInstanceOf(Nothing.class);
+    assertThat(decide(pool(100, 50).timeToFull(Duration.ofHours(2)))).isInstanceOf(NoAction.class);
   }
 
   @Test
@@ -83,7 +83,7 @@ class GrowthPolicyTest {
     var hot = pool(100, 85).grownAt(NOW.minus(Duration.ofMinutes(3)));
     assertThat(decide(hot))
         .isEqualTo(
-            new Nothing(
+            new NoAction(
                 "vg0/pool0 is 85 % full, at or over 80 %, but it was extended 3 min ago;"
                     + " the cool-down ends in 7 min"));
     assertThat(decide(hot.filling(200 * GIB))).isInstanceOf(Grow.class);
@@ -134,22 +134,22 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void theNextStepNeedsRoomForTheReserveAsWell() {
-    assertThat(roomForNextStep(pool(100, 10))).isEqualTo(70 * GIB);
-    assertThat(roomForNextStep(pool(100, 10).copies(2))).isEqualTo(90 * GIB);
-    assertThat(roomForNextStep(pool(100, 10).rule(rule(RULE.step(), 110 * GIB, RULE.reserve()))))
+  void nextStepIncludesReserve() {
+    assertThat(bytesForNextStep(pool(100, 10))).isEqualTo(70 * GIB);
+    assertThat(bytesForNextStep(pool(100, 10).copies(2))).isEqualTo(90 * GIB);
+    assertThat(bytesForNextStep(pool(100, 10).rule(rule(RULE.step(), 110 * GIB, RULE.reserve()))))
         .as("what is left to its maximum")
         .isEqualTo(60 * GIB);
-    assertThat(roomForNextStep(pool(110, 10).rule(rule(RULE.step(), 110 * GIB, RULE.reserve()))))
+    assertThat(bytesForNextStep(pool(110, 10).rule(rule(RULE.step(), 110 * GIB, RULE.reserve()))))
         .as("it grows no more")
         .isZero();
-    assertThat(roomForNextStep(delegated())).isZero();
-    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new Amount.Bytes(GIB)));
-    assertThat(roomForNextStep(metadata.spareMetadata(GIB))).isEqualTo(52 * GIB);
+    assertThat(bytesForNextStep(delegated())).isZero();
+    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
+    assertThat(bytesForNextStep(metadata.spareMetadata(GIB))).isEqualTo(52 * GIB);
   }
 
-  private static long roomForNextStep(Case given) {
-    return GrowthPolicy.roomForNextStep(given.facts(), given.rule);
+  private static long bytesForNextStep(Case given) {
+    return GrowthPolicy.bytesForNextStep(given.facts(), given.rule);
   }
 
   @Test
@@ -174,13 +174,13 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void metadataTakesItsSpareAlong() {
-    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new Amount.Bytes(GIB)));
+  void metadataSpareGrowsToo() {
+    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
     assertThat(grow(decide(metadata.spareMetadata(GIB))))
         .returns(2 * GIB, Grow::toBytes)
-        .returns(2 * GIB, Grow::takenBytes);
-    assertThat(grow(decide(metadata.spareMetadata(4 * GIB))).takenBytes()).isEqualTo(GIB);
-    assertThat(grow(decide(metadata.spareMetadata(0))).takenBytes()).isEqualTo(3 * GIB);
+        .returns(2 * GIB, Grow::allocatedBytes);
+    assertThat(grow(decide(metadata.spareMetadata(4 * GIB))).allocatedBytes()).isEqualTo(GIB);
+    assertThat(grow(decide(metadata.spareMetadata(0))).allocatedBytes()).isEqualTo(3 * GIB);
     // Half of what is free goes to the spare.
     assertThat(grow(decide(metadata.spareMetadata(GIB).free(51 * GIB))).toBytes())
         .isEqualTo(GIB + GIB / 2);
@@ -190,7 +190,7 @@ class GrowthPolicyTest {
 
   @Test
   void aMirrorTakesTwiceTheSpace() {
-    assertThat(grow(decide(pool(100, 85).copies(2))).takenBytes()).isEqualTo(40 * GIB);
+    assertThat(grow(decide(pool(100, 85).copies(2))).allocatedBytes()).isEqualTo(40 * GIB);
     assertThat(grow(decide(pool(100, 85).copies(2).free(70 * GIB))).toBytes()).isEqualTo(110 * GIB);
   }
 
@@ -206,7 +206,7 @@ class GrowthPolicyTest {
                 "vg0/web-nightly is 80 % full, at or over 80 %, and is at its maximum of 10 GiB",
                 List.of("delete the snapshot before it is lost, or take a newer one")));
     assertThat(decide(store.health(new HealthStatus(HealthStatus.State.INVALID, "it overflowed"))))
-        .isEqualTo(new Nothing("vg0/web-nightly has overflowed; extending it would not recover it"));
+        .isEqualTo(new NoAction("vg0/web-nightly has overflowed; extending it would not recover it"));
   }
 
   @Test
@@ -225,7 +225,7 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void whatNeedsARepairIsNotGrown() {
+  void failedPoolIsNotExtended() {
     var broken = pool(100, 90).health(new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata is full"));
     assertThat(decide(broken))
         .isEqualTo(
@@ -261,7 +261,7 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void aDelegatedStoreIsLeftToItsSystemWhoseRuleNoPoolTells() {
+  void delegatedStoreNeedsNoPoolSettings() {
     assertThat(decide(delegated().target(GrowthTarget.SNAPSHOT_STORE)))
         .isEqualTo(
             new Delegated(
@@ -269,33 +269,33 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void theSystemOfADelegatedPoolIsToldWhatTheRuleSays() {
+  void appliesRuleToDelegatedPool() {
     var told = new Pool.AutoExtendRule(80, 20, true, null);
-    assertThat(delegation(delegated()).tell()).isEqualTo(told);
-    assertThat(delegation(delegated().extendsItself(told)).tell()).isNull();
+    assertThat(delegation(delegated()).settingsToApply()).isEqualTo(told);
+    assertThat(delegation(delegated().extendsItself(told)).settingsToApply()).isNull();
     for (var other :
         List.of(
             new Pool.AutoExtendRule(70, 20, true, null),
             new Pool.AutoExtendRule(80, 30, true, null),
             new Pool.AutoExtendRule(80, 20, false, null))) {
-      assertThat(delegation(delegated().extendsItself(other)).tell()).isEqualTo(told);
+      assertThat(delegation(delegated().extendsItself(other)).settingsToApply()).isEqualTo(told);
     }
     // As shares of what it has become: it was told a size, and keeps to it.
     var own = new Pool.AutoExtendRule(84, 16, true, 200 * GIB);
-    assertThat(delegation(delegated().extendsItself(own)).tell()).isNull();
-    assertThat(delegation(delegated().target(GrowthTarget.POOL_METADATA)).tell())
+    assertThat(delegation(delegated().extendsItself(own)).settingsToApply()).isNull();
+    assertThat(delegation(delegated().target(GrowthTarget.POOL_METADATA)).settingsToApply())
         .as("what is told of the data holds for the metadata")
         .isNull();
     var bytes =
         new GrowthRule(
             GrowthRule.Mode.DELEGATE,
             90,
-            new Amount.Bytes(GIB),
+            new SizeOrPercent.Bytes(GIB),
             300 * GIB,
             RULE.coolDown(),
             RULE.reserve(),
             RULE.leadTime());
-    assertThat(delegation(delegated().rule(bytes)).tell())
+    assertThat(delegation(delegated().rule(bytes)).settingsToApply())
         .isEqualTo(new Pool.AutoExtendRule(90, 20, true, 300 * GIB));
   }
 
@@ -339,13 +339,13 @@ class GrowthPolicyTest {
   }
 
   @Test
-  void aRuleThatCannotBeIsRefused() {
-    assertThatThrownBy(() -> step(new Amount.Bytes(0))).hasMessageContaining("a step above 0");
-    assertThatThrownBy(() -> step(new Amount.Percent(0))).hasMessageContaining("a step above 0");
+  void rejectsInvalidRule() {
+    assertThatThrownBy(() -> step(new SizeOrPercent.Bytes(0))).hasMessageContaining("a step above 0");
+    assertThatThrownBy(() -> step(new SizeOrPercent.Percent(0))).hasMessageContaining("a step above 0");
     assertThatThrownBy(() -> rule(RULE.step(), 0L, RULE.reserve())).hasMessageContaining("maximum");
-    assertThatThrownBy(() -> new Amount.Bytes(-1)).hasMessageContaining("must not be negative");
-    assertThatThrownBy(() -> new Amount.Percent(1001)).hasMessageContaining("between 0 and 1000");
-    assertThat(GrowthRule.standard(GrowthTarget.POOL_METADATA).thresholdPercent()).isEqualTo(70);
+    assertThatThrownBy(() -> new SizeOrPercent.Bytes(-1)).hasMessageContaining("must not be negative");
+    assertThatThrownBy(() -> new SizeOrPercent.Percent(1001)).hasMessageContaining("between 0 and 1000");
+    assertThat(GrowthRule.defaults(GrowthTarget.POOL_METADATA).thresholdPercent()).isEqualTo(70);
   }
 
   @SeededTest(seeds = 100, nightly = 300)
@@ -361,22 +361,22 @@ class GrowthPolicyTest {
             GrowthRule.Mode.MANAGED,
             1 + random.nextInt(99),
             random.nextBoolean()
-                ? new Amount.Percent(1 + random.nextInt(200))
-                : new Amount.Bytes(1 + random.nextLong(GIB * 4)),
+                ? new SizeOrPercent.Percent(1 + random.nextInt(200))
+                : new SizeOrPercent.Bytes(1 + random.nextLong(GIB * 4)),
             random.nextBoolean() ? null : 1 + random.nextLong(size * 3),
             Duration.ofMinutes(random.nextInt(60)),
             random.nextBoolean()
-                ? new Amount.Percent(random.nextInt(60))
-                : new Amount.Bytes(random.nextLong(groupSize)),
+                ? new SizeOrPercent.Percent(random.nextInt(60))
+                : new SizeOrPercent.Bytes(random.nextLong(groupSize)),
             Duration.ofMinutes(random.nextInt(600)));
     var facts =
-        new GrowthFacts(
+        new GrowthInputs(
             target,
             "it",
             size,
             new SpaceUsage(size, random.nextLong(size + 1)),
             random.nextBoolean() ? null : 1 + random.nextLong(size * 3),
-            new Room(groupSize, random.nextLong(groupSize), unit, copies, spare, List.of()),
+            new BackingSpace(groupSize, random.nextLong(groupSize), unit, copies, spare, List.of()),
             random.nextBoolean() ? null : NOW.minusSeconds(random.nextInt(-1000, 9000)),
             random.nextBoolean() ? null : random.nextLong(GIB * 1000),
             random.nextBoolean() ? null : Duration.ofSeconds(random.nextInt(100_000)),
@@ -392,8 +392,8 @@ class GrowthPolicyTest {
         assertThat(to).as(reason).isGreaterThan(size);
         assertThat((to - size) % unit).isZero();
         assertThat(taken).isGreaterThanOrEqualTo((to - size) * copies);
-        assertThat(facts.room().freeBytes() - taken)
-            .isGreaterThanOrEqualTo(rule.reserve().of(groupSize));
+        assertThat(facts.backingSpace().freeBytes() - taken)
+            .isGreaterThanOrEqualTo(rule.reserve().toBytes(groupSize));
         if (rule.maximumBytes() != null) {
           assertThat(to).isLessThanOrEqualTo(rule.maximumBytes());
         }
@@ -405,7 +405,7 @@ class GrowthPolicyTest {
         assertThat(missing).as(reason).isNotNegative();
         assertThat(help).isNotEmpty();
       }
-      case Nothing(var reason) -> assertThat(reason).contains("full");
+      case NoAction(var reason) -> assertThat(reason).contains("full");
       case AddDevices(var devices, var reason) ->
           throw new AssertionError("there are no spare devices: " + devices + reason);
       case Delegated delegated -> throw new AssertionError("it is managed: " + delegated);
@@ -414,12 +414,12 @@ class GrowthPolicyTest {
 
   /// Ten days of random writers: never full while space remains, and never above the maximum.
   @SeededTest(seeds = 10, nightly = 30)
-  void aPoolThatIsLookedAtEveryMinuteIsNotFullWhileTheGroupHasRoom(Random random) {
+  void polledPoolNeverFillsWhileSpaceRemains(Random random) {
     var size = 100 * GIB;
     var free = 800 * GIB;
     var used = 40 * GIB;
     var rate = 0L;
-    var rule = rule(new Amount.Percent(10), 500 * GIB, new Amount.Percent(5));
+    var rule = rule(new SizeOrPercent.Percent(10), 500 * GIB, new SizeOrPercent.Percent(5));
     @Nullable Instant grown = null;
     var now = NOW;
     for (var minute = 0; minute < 14_400 && used < 480 * GIB; minute++) {
@@ -429,13 +429,13 @@ class GrowthPolicyTest {
       used += rate / 60;
       assertThat(used).as("at " + now).isLessThanOrEqualTo(size);
       var facts =
-          new GrowthFacts(
+          new GrowthInputs(
               GrowthTarget.POOL_DATA,
               "pool",
               size,
               new SpaceUsage(size, used),
               null,
-              new Room(1000 * GIB, free, 4 * MIB, 1, 0, List.of()),
+              new BackingSpace(1000 * GIB, free, 4 * MIB, 1, 0, List.of()),
               grown,
               rate,
               null,
@@ -444,7 +444,7 @@ class GrowthPolicyTest {
               null);
       if (GrowthPolicy.decide(facts, rule, now) instanceof Grow grow) {
         size = grow.toBytes();
-        free -= grow.takenBytes();
+        free -= grow.allocatedBytes();
         grown = now;
         assertThat(size).isLessThanOrEqualTo(500 * GIB);
         assertThat(free).isGreaterThanOrEqualTo(50 * GIB);
@@ -454,11 +454,11 @@ class GrowthPolicyTest {
     assertThat(size).isGreaterThan(100 * GIB);
   }
 
-  private static GrowthRule step(Amount step) {
+  private static GrowthRule step(SizeOrPercent step) {
     return rule(step, null, RULE.reserve());
   }
 
-  private static GrowthRule rule(Amount step, @Nullable Long maximum, Amount reserve) {
+  private static GrowthRule rule(SizeOrPercent step, @Nullable Long maximum, SizeOrPercent reserve) {
     return new GrowthRule(
         GrowthRule.Mode.MANAGED, 80, step, maximum, RULE.coolDown(), reserve, RULE.leadTime());
   }
@@ -496,7 +496,7 @@ class GrowthPolicyTest {
   }
 
   private static List<String> beyond(Case given) {
-    return delegation(given).beyond();
+    return delegation(given).exceededLimits();
   }
 
   /// A pool of so many GiB in a group of 1,000 GiB with 500 free.
@@ -526,14 +526,14 @@ class GrowthPolicyTest {
     private HealthStatus health = HealthStatus.ok();
     private @Nullable String obstacle;
 
-    GrowthFacts facts() {
-      return new GrowthFacts(
+    GrowthInputs facts() {
+      return new GrowthInputs(
           target,
           name,
           size,
           new SpaceUsage(size, used),
           limit,
-          new Room(1000 * GIB, free, 4 * MIB, copies, spareMetadata, spares),
+          new BackingSpace(1000 * GIB, free, 4 * MIB, copies, spareMetadata, spares),
           grownAt,
           rate,
           timeToFull,

@@ -28,7 +28,7 @@ class PollIntervalTest {
   }
 
   @Test
-  void aDearLookIsTakenLessOftenUnlessThereIsDanger() {
+  void expensivePollsAreSlowedUnlessUrgent() {
     assertThat(choose(Duration.ofDays(3), 400))
         .isEqualTo(
             new PollInterval(

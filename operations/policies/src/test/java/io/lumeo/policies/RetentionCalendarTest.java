@@ -18,9 +18,9 @@ class RetentionCalendarTest {
 
   @Test
   void aDailySnapshotIsKeptForAWeekAndSundaysForAMonth() {
-    var policy = RetentionPolicy.of("p", Map.of(Bucket.DAY, 7, Bucket.WEEK, 4));
+    var policy = RetentionPolicy.of("p", Map.of(RetentionPeriod.DAY, 7, RetentionPeriod.WEEK, 4));
 
-    var days = RetentionCalendar.of(Timetable.of("p", "0 3 * * *"), policy, MONDAY, 14).days();
+    var days = RetentionCalendar.of(JobSchedule.of("p", "0 3 * * *"), policy, MONDAY, 14).days();
 
     assertThat(days).hasSize(14);
     assertThat(days.getFirst().date()).isEqualTo(LocalDate.parse("2026-03-02"));
@@ -34,10 +34,10 @@ class RetentionCalendarTest {
   }
 
   @Test
-  void whatOutlivesAllThatIsPlayedThroughHasNoEnd() {
-    var policy = RetentionPolicy.of("p", Map.of(Bucket.YEAR, 5));
+  void snapshotBeyondHorizonHasNoExpiry() {
+    var policy = RetentionPolicy.of("p", Map.of(RetentionPeriod.YEAR, 5));
 
-    var calendar = RetentionCalendar.of(Timetable.of("p", "@yearly"), policy, MONDAY, 400);
+    var calendar = RetentionCalendar.of(JobSchedule.of("p", "@yearly"), policy, MONDAY, 400);
 
     assertThat(calendar.truncatedAt()).isNull();
     assertThat(calendar.days().getFirst().kept()).extracting(Snapshot::until).containsOnlyNulls();
@@ -46,10 +46,10 @@ class RetentionCalendarTest {
   @Test
   void daysAreThoseOfThePolicysZone() {
     var zone = ZoneId.of("Asia/Shanghai");
-    var policy = RetentionPolicy.of("p", Map.of(Bucket.DAY, 2)).in(zone);
+    var policy = RetentionPolicy.of("p", Map.of(RetentionPeriod.DAY, 2)).withZone(zone);
 
     var days =
-        RetentionCalendar.of(Timetable.of("p", "0 1 * * *").in(zone), policy, MONDAY, 2).days();
+        RetentionCalendar.of(JobSchedule.of("p", "0 1 * * *").withZone(zone), policy, MONDAY, 2).days();
 
     assertThat(days.getFirst().date()).isEqualTo("2026-03-03");
     assertThat(days.getFirst().kept().getFirst().at()).isEqualTo("2026-03-02T17:00:00Z");
@@ -57,23 +57,23 @@ class RetentionCalendarTest {
 
   /// The calendar must match the actual retention of each snapshot.
   @Test
-  void itSaysWhatRetentionWillDo() {
-    var timetable = Timetable.of("p", "0 */6 * * *");
+  void predictsRetention() {
+    var timetable = JobSchedule.of("p", "0 */6 * * *");
     var policy =
-        RetentionPolicy.of("p", Map.of(Bucket.DAY, 3, Bucket.WEEK, 2))
+        RetentionPolicy.of("p", Map.of(RetentionPeriod.DAY, 3, RetentionPeriod.WEEK, 2))
             .withWithin(Duration.ofHours(20));
     var foreseen = new java.util.TreeMap<Instant, Snapshot>();
     RetentionCalendar.of(timetable, policy, MONDAY, 10)
         .days()
         .forEach(day -> day.kept().forEach(snapshot -> foreseen.put(snapshot.at(), snapshot)));
 
-    var there = new ArrayList<SnapshotFacts>();
+    var there = new ArrayList<RetentionCandidate>();
     var end = MONDAY.plus(Duration.ofDays(30));
     for (var at = timetable.next(MONDAY); at.isBefore(end); at = timetable.next(at)) {
       there.add(
-          new SnapshotFacts(
+          new RetentionCandidate(
               at.toString(), "s", "v", at, "p", new TreeSet<>(), Set.of(), new TreeSet<>()));
-      for (var gone : Retention.plan(there, policy, at).deletions()) {
+      for (var gone : RetentionPlanner.plan(there, policy, at).deletions()) {
         there.remove(gone);
         var created = Instant.parse(gone.uuid());
         if (foreseen.containsKey(created)) {
@@ -97,7 +97,7 @@ class RetentionCalendarTest {
             2,
             Duration.ofHours(6),
             100_001);
-    var calendar = RetentionCalendar.of(Timetable.of("p", "* * * * *"), policy, MONDAY, 366);
+    var calendar = RetentionCalendar.of(JobSchedule.of("p", "* * * * *"), policy, MONDAY, 366);
     assertThat(calendar.truncatedAt()).isEqualTo(MONDAY.plus(Duration.ofMinutes(1001)));
     var days = calendar.days();
     assertThat(days).hasSize(1);

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.Test;
 /// Simulates years of retention and compares it with a model that keeps the full history and
 /// identifies periods by name.
 class RetentionHistoryTest {
-  private static final Map<Bucket, DateTimeFormatter> LABELS =
+  private static final Map<RetentionPeriod, DateTimeFormatter> LABELS =
       Map.of(
-          Bucket.HOUR, pattern("uuuu-MM-dd HH xxxxx"),
-          Bucket.DAY, pattern("uuuu-MM-dd"),
-          Bucket.WEEK, pattern("YYYY-ww"),
-          Bucket.MONTH, pattern("uuuu-MM"),
-          Bucket.QUARTER, pattern("uuuu-Q"),
-          Bucket.YEAR, pattern("uuuu"));
+          RetentionPeriod.HOUR, pattern("uuuu-MM-dd HH xxxxx"),
+          RetentionPeriod.DAY, pattern("uuuu-MM-dd"),
+          RetentionPeriod.WEEK, pattern("YYYY-ww"),
+          RetentionPeriod.MONTH, pattern("uuuu-MM"),
+          RetentionPeriod.QUARTER, pattern("uuuu-Q"),
+          RetentionPeriod.YEAR, pattern("uuuu"));
 
   /// In Britain weeks are as ISO has them.
   private static DateTimeFormatter pattern(String pattern) {
@@ -41,16 +41,16 @@ class RetentionHistoryTest {
   }
 
   @Test
-  void inTenYearsOfEveryZoneWhatIsLeftIsWhatOneThatDeletedNothingWouldChoose() {
-    var zones = new ArrayList<>(Zones.distinct());
+  void matchesModelForTenYearsInEveryZone() {
+    var zones = new ArrayList<>(DistinctTimeZones.distinct());
     Collections.shuffle(zones, new Random(0));
     for (var zone : zones.subList(0, Repetitions.of(zones.size() / 8, zones.size()))) {
-      var policy = RetentionPolicy.standard("nightly").in(zone);
+      var policy = RetentionPolicy.defaults("nightly").withZone(zone);
       var history = new History(policy);
       var nightly = CronSchedule.parse("30 2 * * *");
       var day = 0;
-      for (var now = nightly.next(Zones.BEGIN, zone);
-          now.isBefore(Zones.END);
+      for (var now = nightly.next(DistinctTimeZones.BEGIN, zone);
+          now.isBefore(DistinctTimeZones.END);
           now = nightly.next(now, zone)) {
         // Now and then the machine is off for a month.
         if (++day % 400 > 30) {
@@ -66,7 +66,7 @@ class RetentionHistoryTest {
   }
 
   @SeededTest(seeds = 60)
-  void whatIsLeftIsWhatOneThatDeletedNothingWouldChoose(Random random) {
+  void matchesModel(Random random) {
     var history = history(random, 1);
     history.compare(history.now);
   }
@@ -78,10 +78,10 @@ class RetentionHistoryTest {
   }
 
   private static History history(Random random, int minimum) {
-    var zones = Zones.distinct();
+    var zones = DistinctTimeZones.distinct();
     var zone = zones.get(random.nextInt(zones.size()));
     var history = new History(policy(random, zone).withMinimum(minimum));
-    var now = Zones.BEGIN.plus(Duration.ofDays(random.nextInt(3000)));
+    var now = DistinctTimeZones.BEGIN.plus(Duration.ofDays(random.nextInt(3000)));
     for (var i = 0; i < 150; i++) {
       now = now.plusSeconds(1 + random.nextInt(random.nextInt(8) == 0 ? 3_000_000 : 90_000));
       history.make(now);
@@ -94,13 +94,13 @@ class RetentionHistoryTest {
   }
 
   private static RetentionPolicy policy(Random random, ZoneId zone) {
-    var buckets = new EnumMap<Bucket, Integer>(Bucket.class);
-    buckets.put(List.of(Bucket.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
-    buckets.put(List.of(Bucket.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    var buckets = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
+    buckets.put(List.of(RetentionPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    buckets.put(List.of(RetentionPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
     var policy =
         RetentionPolicy.of("nightly", buckets)
-            .in(zone)
-            .picking(random.nextBoolean() ? Pick.NEWEST : Pick.OLDEST)
+            .withZone(zone)
+            .withPick(random.nextBoolean() ? Pick.NEWEST : Pick.OLDEST)
             .withLast(random.nextInt(4));
     return random.nextBoolean()
         ? policy
@@ -110,8 +110,8 @@ class RetentionHistoryTest {
   /// A volume's snapshots as they were made, and those that are left.
   private static final class History {
     private final RetentionPolicy policy;
-    private final List<SnapshotFacts> made = new ArrayList<>();
-    private List<SnapshotFacts> left = new ArrayList<>();
+    private final List<RetentionCandidate> made = new ArrayList<>();
+    private List<RetentionCandidate> left = new ArrayList<>();
     private Instant now = Instant.EPOCH;
 
     History(RetentionPolicy policy) {
@@ -120,7 +120,7 @@ class RetentionHistoryTest {
 
     void make(Instant now) {
       var snapshot =
-          new SnapshotFacts(
+          new RetentionCandidate(
               "s" + made.size(),
               "s" + made.size(),
               "web",
@@ -135,7 +135,7 @@ class RetentionHistoryTest {
 
     void sweep(Instant now) {
       this.now = now;
-      var dry = Retention.plan(left, policy, now);
+      var dry = RetentionPlanner.plan(left, policy, now);
       var newest = left.getLast();
       left = new ArrayList<>(dry.kept().reversed());
       assertThat(left.size()).isGreaterThanOrEqualTo(Math.min(made.size(), policy.minimum()));
@@ -144,19 +144,19 @@ class RetentionHistoryTest {
       }
       if (made.size() % 13 == 0) {
         // A run matches its dry run and is idempotent.
-        assertThat(Retention.plan(left, policy, now).deletions()).isEmpty();
+        assertThat(RetentionPlanner.plan(left, policy, now).deletions()).isEmpty();
       }
     }
 
     void compare(Instant now) {
-      assertThat(left.stream().map(SnapshotFacts::name).toList())
+      assertThat(left.stream().map(RetentionCandidate::name).toList())
           .as("%s at %s", policy, now)
           .isEqualTo(chosen(now));
     }
 
     /// The names that the rules choose of everything that was ever made.
     private List<String> chosen(Instant now) {
-      var chosen = new HashSet<SnapshotFacts>();
+      var chosen = new HashSet<RetentionCandidate>();
       policy.buckets().forEach((bucket, count) -> chosen.addAll(ofBuckets(bucket, count)));
       chosen.addAll(made.subList(Math.max(0, made.size() - policy.last()), made.size()));
       var within = policy.within();
@@ -170,11 +170,11 @@ class RetentionHistoryTest {
           chosen.add(snapshot);
         }
       }
-      return made.stream().filter(chosen::contains).map(SnapshotFacts::name).toList();
+      return made.stream().filter(chosen::contains).map(RetentionCandidate::name).toList();
     }
 
-    private List<SnapshotFacts> ofBuckets(Bucket bucket, int count) {
-      var ofLabel = new LinkedHashMap<String, SnapshotFacts>();
+    private List<RetentionCandidate> ofBuckets(RetentionPeriod bucket, int count) {
+      var ofLabel = new LinkedHashMap<String, RetentionCandidate>();
       for (var snapshot : made) {
         var label = LABELS.get(bucket).format(created(snapshot).atZone(policy.zone()));
         var before = ofLabel.remove(label);
@@ -184,7 +184,7 @@ class RetentionHistoryTest {
       return ofLabel.values().stream().skip(Math.max(0, ofLabel.size() - count)).toList();
     }
 
-    private static Instant created(SnapshotFacts snapshot) {
+    private static Instant created(RetentionCandidate snapshot) {
       return Objects.requireNonNull(snapshot.createdAt());
     }
   }

@@ -18,13 +18,13 @@ class RunHistoryTest {
 
   @Test
   void inTenYearsOfEveryZoneEachDayHasItsRunAndNoneHasTwo() {
-    for (var zone : Zones.distinct()) {
+    for (var zone : DistinctTimeZones.distinct()) {
       var nightly =
-          new Timetable(
+          new JobSchedule(
               "nightly", CronSchedule.parse("30 2 * * *"), zone, Duration.ofMinutes(40), null);
-      var agent = new Agent(nightly, Zones.BEGIN);
-      for (var now = Zones.BEGIN; now.isBefore(Zones.END); ) {
-        now = agent.look(now).lookAgainAt();
+      var agent = new Agent(nightly, DistinctTimeZones.BEGIN);
+      for (var now = DistinctTimeZones.BEGIN; now.isBefore(DistinctTimeZones.END); ) {
+        now = agent.look(now).nextDueAt();
       }
       assertThat(agent.begun).as(zone.toString()).hasSizeBetween(3652, 3653);
       assertThat(agent.skips).isEmpty();
@@ -34,12 +34,12 @@ class RunHistoryTest {
   @SeededTest(seeds = 25)
   void everyScheduledInstantIsRunOrAccountedForThroughDowntimeAndCrashes(Random random) {
     var timetable = timetable(random);
-    var begin = Zones.BEGIN.plus(Duration.ofDays(random.nextInt(2500)));
+    var begin = DistinctTimeZones.BEGIN.plus(Duration.ofDays(random.nextInt(2500)));
     var agent = new Agent(timetable, begin);
     var now = begin;
     for (var i = 0; i < 400; i++) {
       if (random.nextInt(10) == 0) {
-        agent.lookAndCrash(now);
+        agent.pollAndCrash(now);
       } else {
         agent.look(now);
       }
@@ -69,7 +69,7 @@ class RunHistoryTest {
     }
     var right = trueTime;
     for (var i = 0; i < 200; i++) {
-      trueTime = agent.look(trueTime).lookAgainAt();
+      trueTime = agent.look(trueTime).nextDueAt();
     }
     for (var due = timetable.next(right);
         timetable.dueAt(due).isBefore(trueTime);
@@ -78,10 +78,10 @@ class RunHistoryTest {
     }
   }
 
-  private static Timetable timetable(Random random) {
-    var zones = Zones.distinct();
+  private static JobSchedule timetable(Random random) {
+    var zones = DistinctTimeZones.distinct();
     var cron = NaiveCron.random(random).text();
-    return new Timetable(
+    return new JobSchedule(
         "policy",
         CronSchedule.parse(cron),
         zones.get(random.nextInt(zones.size())),
@@ -104,17 +104,17 @@ class RunHistoryTest {
 
   /// A simulated agent and its persistent state.
   private static final class Agent {
-    private final Timetable timetable;
+    private final JobSchedule timetable;
     private final TreeSet<Instant> begun = new TreeSet<>();
-    private final List<RunPlan.Skip> skips = new ArrayList<>();
+    private final List<SchedulingDecision.SkippedRuns> skips = new ArrayList<>();
     private Instant handledUpTo;
 
-    Agent(Timetable timetable, Instant since) {
+    Agent(JobSchedule timetable, Instant since) {
       this.timetable = timetable;
       this.handledUpTo = since;
     }
 
-    RunPlan look(Instant now) {
+    SchedulingDecision look(Instant now) {
       var plan = plan(now);
       begin(plan.run(), now);
       skips.addAll(plan.skips());
@@ -123,13 +123,13 @@ class RunHistoryTest {
     }
 
     /// Dies after the run was begun, and before anything else was noted.
-    void lookAndCrash(Instant now) {
+    void pollAndCrash(Instant now) {
       begin(plan(now).run(), now);
     }
 
-    private RunPlan plan(Instant now) {
+    private SchedulingDecision plan(Instant now) {
 
-      return RunPlanner.plan(timetable, handledUpTo, begun::contains, now);
+      return ScheduledRunPlanner.plan(timetable, handledUpTo, begun::contains, now);
     }
 
     private void begin(@Nullable Instant run, Instant now) {

@@ -2,7 +2,7 @@ package io.lumeo.policies;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.policies.SnapshotFacts.State;
+import io.lumeo.policies.RetentionCandidate.State;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SnapshotTagsTest {
-  private static final RunKey RUN = new RunKey("nightly", Instant.parse("2026-03-29T01:00:00Z"));
+  private static final PolicyRunKey RUN = new PolicyRunKey("nightly", Instant.parse("2026-03-29T01:00:00Z"));
 
   @Test
-  void aSnapshotSaysWhoseItIs() {
+  void tagsIdentifyOwner() {
     var tags = SnapshotTags.of(RUN, "v-1", new TreeSet<>(Set.of("daily", "weekly")));
     assertThat(tags)
         .containsExactly(
@@ -32,7 +32,7 @@ class SnapshotTagsTest {
   }
 
   @Test
-  void tagsThatAnybodyWroteMakeNoRun() {
+  void invalidTagsYieldNoRun() {
     assertThat(SnapshotTags.run(new TreeSet<>())).isNull();
     assertThat(SnapshotTags.run(tags("lumeo.policy=nightly"))).isNull();
     assertThat(SnapshotTags.run(tags("lumeo.policy=nightly", "lumeo.scheduled=soon"))).isNull();
@@ -51,7 +51,7 @@ class SnapshotTagsTest {
   }
 
   @Test
-  void whatIsNotMarkedAsManagedBelongsToNobody() {
+  void unmanagedSnapshotHasNoOwner() {
     var facts =
         SnapshotTags.read(
             volume(tags("lumeo.policy=nightly"), "v-2", false, HealthStatus.ok()), false, false);
@@ -62,7 +62,7 @@ class SnapshotTagsTest {
   }
 
   @Test
-  void whatIsDoneWithASnapshotIsItsState() {
+  void readsSnapshotStates() {
     var invalid = new HealthStatus(HealthStatus.State.INVALID, "it overflowed");
     assertThat(SnapshotTags.read(volume(tags(), null, true, invalid), true, true).states())
         .containsExactlyInAnyOrder(
@@ -70,8 +70,8 @@ class SnapshotTagsTest {
   }
 
   @Test
-  void aCopySaysWhoseItIsAndWhereItCameFrom() {
-    var run = new RunKey("web", Instant.ofEpochSecond(60));
+  void replicaTagsIdentifyOwnerAndSource() {
+    var run = new PolicyRunKey("web", Instant.ofEpochSecond(60));
     var snapshot = volume(SnapshotTags.of(run, "v", tags("daily")), null, false, HealthStatus.ok());
     var facts = SnapshotTags.read(snapshot, false, false);
     var tags = SnapshotTags.ofCopy(facts, run, "web.on.backup");

@@ -1,9 +1,9 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Quantity;
-import io.lumeo.reports.Growth.Band;
-import io.lumeo.reports.Growth.Point;
-import io.lumeo.reports.Html.Element;
+import io.lumeo.alerts.MetricUnit;
+import io.lumeo.reports.PoolUsageTrend.Band;
+import io.lumeo.reports.PoolUsageTrend.Point;
+import io.lumeo.reports.HtmlNode.Element;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -26,17 +26,17 @@ final class GrowthChart {
   private static final double TOP = 16;
   private static final double BOTTOM = 196;
   private static final int DATES = 4;
-  private static final double MOST_LINES = 5;
+  private static final double MAX_GRID_LINES = 5;
   private static final DateTimeFormatter DAY = DateTimeFormatter.ofPattern("d MMM", Locale.ENGLISH);
 
-  private final Growth growth;
+  private final PoolUsageTrend growth;
   private final ZoneId zone;
   private final Instant begin;
   private final Instant end;
   private final double size;
   private final double top;
 
-  private GrowthChart(Growth growth, ZoneId zone) {
+  private GrowthChart(PoolUsageTrend growth, ZoneId zone) {
     this.growth = growth;
     this.zone = zone;
     this.size = (double) growth.sizeBytes();
@@ -45,13 +45,13 @@ final class GrowthChart {
         growth.forecast().isEmpty()
             ? growth.history().getLast().at()
             : growth.forecast().getLast().at();
-    var most = growth.history().stream().mapToDouble(Point::bytes).max().orElse(0);
-    var foreseen = growth.forecast().stream().mapToDouble(Band::high).max().orElse(0);
-    this.top = Math.max(Math.max(most, 1), Math.max(size, Math.min(foreseen, size * 1.2))) * 1.05;
+    var peak = growth.history().stream().mapToDouble(Point::bytes).max().orElse(0);
+    var forecastPeak = growth.forecast().stream().mapToDouble(Band::high).max().orElse(0);
+    this.top = Math.max(Math.max(peak, 1), Math.max(size, Math.min(forecastPeak, size * 1.2))) * 1.05;
   }
 
   /// The chart, if there is enough to draw: two points at different times.
-  static Optional<Element> of(Growth growth, ZoneId zone, String name) {
+  static Optional<Element> of(PoolUsageTrend growth, ZoneId zone, String name) {
     var history = growth.history();
     if (history.size() < 2 || !history.getFirst().at().isBefore(history.getLast().at())) {
       return Optional.empty();
@@ -60,7 +60,7 @@ final class GrowthChart {
   }
 
   private Element draw(String name) {
-    var chart = Svg.picture(WIDTH, HEIGHT, "Usage of " + name + " over time").with("class", "chart");
+    var chart = SvgElements.picture(WIDTH, HEIGHT, "Usage of " + name + " over time").with("class", "chart");
     drawSizes(chart);
     drawDates(chart);
     drawForecast(chart);
@@ -73,21 +73,21 @@ final class GrowthChart {
   private void drawSizes(Element chart) {
     var step = step();
     for (var bytes = 0.0; bytes <= top; bytes += step) {
-      chart.add(Svg.line(LEFT, y(bytes), RIGHT, y(bytes), bytes == 0 ? "axis" : "grid"));
-      chart.add(Svg.text(LEFT - 6, y(bytes) + 4, "end", Quantity.BYTES.text(bytes)));
+      chart.add(SvgElements.line(LEFT, y(bytes), RIGHT, y(bytes), bytes == 0 ? "axis" : "grid"));
+      chart.add(SvgElements.text(LEFT - 6, y(bytes) + 4, "end", MetricUnit.BYTES.format(bytes)));
     }
-    chart.add(Svg.line(LEFT, TOP, LEFT, BOTTOM, "axis"));
+    chart.add(SvgElements.line(LEFT, TOP, LEFT, BOTTOM, "axis"));
   }
 
   /// A round size that gives a handful of lines.
   private double step() {
     var step = 1.0;
-    while (top / (step * 1024) > MOST_LINES) {
+    while (top / (step * 1024) > MAX_GRID_LINES) {
       step *= 1024;
     }
     var rounds = new double[] {1, 2, 5, 10, 20, 50, 100, 200, 500};
     for (var round : rounds) {
-      if (top / (step * round) <= MOST_LINES) {
+      if (top / (step * round) <= MAX_GRID_LINES) {
         return step * round;
       }
     }
@@ -99,8 +99,8 @@ final class GrowthChart {
     for (var i = 0; i <= DATES; i++) {
       var at = begin.plus(whole.multipliedBy(i).dividedBy(DATES));
       var anchor = i == 0 ? "start" : i == DATES ? "end" : "middle";
-      chart.add(Svg.line(x(at), BOTTOM, x(at), BOTTOM + 4, "axis"));
-      chart.add(Svg.text(x(at), BOTTOM + 18, anchor, DAY.format(at.atZone(zone))));
+      chart.add(SvgElements.line(x(at), BOTTOM, x(at), BOTTOM + 4, "axis"));
+      chart.add(SvgElements.text(x(at), BOTTOM + 18, anchor, DAY.format(at.atZone(zone))));
     }
   }
 
@@ -114,40 +114,40 @@ final class GrowthChart {
     bands.addAll(growth.forecast());
     var upper = points(bands, Band::at, Band::high);
     var lower = points(bands.reversed(), Band::at, Band::low);
-    chart.add(Html.element("polygon").with("points", upper + " " + lower).with("class", "band"));
+    chart.add(HtmlNode.element("polygon").with("points", upper + " " + lower).with("class", "band"));
     chart.add(path(bands, Band::at, Band::middle, "foreseen"));
-    chart.add(Svg.line(x(last.at()), TOP, x(last.at()), BOTTOM, "now"));
-    chart.add(Svg.text(x(last.at()) - 4, TOP + 10, "end", "now"));
+    chart.add(SvgElements.line(x(last.at()), TOP, x(last.at()), BOTTOM, "now"));
+    chart.add(SvgElements.text(x(last.at()) - 4, TOP + 10, "end", "now"));
   }
 
   private void drawCapacity(Element chart) {
     var height = y(size);
-    chart.add(Svg.line(LEFT, height, RIGHT, height, "size"));
+    chart.add(SvgElements.line(LEFT, height, RIGHT, height, "size"));
     chart.add(
-        Svg.text(
-            LEFT + 6, Math.max(height - 4, TOP - 4), "start", "size " + Quantity.BYTES.text(size)));
+        SvgElements.text(
+            LEFT + 6, Math.max(height - 4, TOP - 4), "start", "size " + MetricUnit.BYTES.format(size)));
   }
 
   private void drawLegend(Element chart) {
     var y = HEIGHT - 10;
-    chart.add(Svg.line(LEFT, y - 4, LEFT + 24, y - 4, "was"));
-    chart.add(Svg.text(LEFT + 30, y, "start", "in use"));
+    chart.add(SvgElements.line(LEFT, y - 4, LEFT + 24, y - 4, "was"));
+    chart.add(SvgElements.text(LEFT + 30, y, "start", "in use"));
     if (!growth.forecast().isEmpty()) {
-      chart.add(Svg.rectangle(LEFT + 90, y - 11, 24, 12, "band"));
-      chart.add(Svg.line(LEFT + 90, y - 5, LEFT + 114, y - 5, "foreseen"));
-      chart.add(Svg.text(LEFT + 120, y, "start", "forecast, 80 % interval"));
+      chart.add(SvgElements.rectangle(LEFT + 90, y - 11, 24, 12, "band"));
+      chart.add(SvgElements.line(LEFT + 90, y - 5, LEFT + 114, y - 5, "foreseen"));
+      chart.add(SvgElements.text(LEFT + 120, y, "start", "forecast, 80 % interval"));
     }
   }
 
   private <T> Element path(
       List<T> points, Function<T, Instant> at, ToDoubleFunction<T> bytes, String style) {
-    return Html.element("polyline").with("points", points(points, at, bytes)).with("class", style);
+    return HtmlNode.element("polyline").with("points", points(points, at, bytes)).with("class", style);
   }
 
   private <T> String points(List<T> points, Function<T, Instant> at, ToDoubleFunction<T> bytes) {
     return points.stream()
         .map(point ->
-            Svg.number(x(at.apply(point))) + "," + Svg.number(y(bytes.applyAsDouble(point))))
+            SvgElements.number(x(at.apply(point))) + "," + SvgElements.number(y(bytes.applyAsDouble(point))))
         .collect(Collectors.joining(" "));
   }
 

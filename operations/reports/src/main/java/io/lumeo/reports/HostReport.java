@@ -1,8 +1,8 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
-import io.lumeo.alerts.Thresholds;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -42,9 +42,9 @@ public record HostReport(
   public static HostReport of(
       Inventory inventory,
       boolean isReachable,
-      Map<String, Growth> growths,
+      Map<String, PoolUsageTrend> growths,
       List<PolicyReport> policies,
-      StatusBoard statuses) {
+      HealthOverview statuses) {
     return new HostReport(
         inventory.system(),
         isReachable,
@@ -79,25 +79,25 @@ public record HostReport(
 
   boolean isHealthy() {
     return isReachable
-        && pools.stream().allMatch(pool -> pool.status() == Status.OK)
-        && volumes.stream().allMatch(volume -> volume.status() == Status.OK);
+        && pools.stream().allMatch(pool -> pool.status() == DisplayStatus.OK)
+        && volumes.stream().allMatch(volume -> volume.status() == DisplayStatus.OK);
   }
 
   private static PoolReport pool(
-      Pool pool, Inventory inventory, @Nullable Growth growth, StatusBoard statuses) {
+      Pool pool, Inventory inventory, @Nullable PoolUsageTrend growth, HealthOverview statuses) {
     return new PoolReport(
         inventory.nameOf(pool),
         pool.traits().term(),
         pool.data(),
-        pool.isThin() ? statuses.poolData() : Thresholds.NONE,
+        pool.isThin() ? statuses.poolData() : UsageThresholds.NONE,
         pool.metadata(),
-        pool.isThin() ? statuses.poolMetadata() : Thresholds.NONE,
+        pool.isThin() ? statuses.poolMetadata() : UsageThresholds.NONE,
         pool.health(),
         statuses.of(inventory.system(), pool),
         growth);
   }
 
-  private static VolumeReport volume(Volume volume, Inventory inventory, StatusBoard statuses) {
+  private static VolumeReport volume(Volume volume, Inventory inventory, HealthOverview statuses) {
     var place = inventory.pool(volume.pool()).map(pool -> inventory.nameOf(pool) + "/");
     var fileSystem = volume.fileSystem();
     var hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;

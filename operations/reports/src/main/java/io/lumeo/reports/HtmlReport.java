@@ -1,9 +1,9 @@
 package io.lumeo.reports;
 
-import static io.lumeo.reports.Html.element;
-import static io.lumeo.reports.Html.text;
+import static io.lumeo.reports.HtmlNode.element;
+import static io.lumeo.reports.HtmlNode.text;
 
-import io.lumeo.reports.Html.Element;
+import io.lumeo.reports.HtmlNode.Element;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.Locale;
 
 /// Renders a report as one self-contained HTML file, without scripts or requests. It suits wide
 /// screens, phones of 360 pixels (rows become cards), light and dark themes, and print.
-public final class HtmlReport extends ReportPage {
+public final class HtmlReport extends ReportRenderer {
   private static final String CSS =
       """
       :root{--ink:#1c2328;--soft:#5b6770;--paper:#fff;--card:#f5f7f8;--line:#d5dbdf;--blue:#1f6fb2;
@@ -60,7 +60,7 @@ public final class HtmlReport extends ReportPage {
   }
 
   /// Renders the complete HTML document.
-  public static String of(ReportData data) {
+  public static String render(ReportData data) {
     var page = new HtmlReport(data.zone());
     new ReportLayout(data, page).write();
     var head =
@@ -74,7 +74,7 @@ public final class HtmlReport extends ReportPage {
                 .with("http-equiv", "Content-Security-Policy")
                 .with("content", "default-src 'none'; style-src 'unsafe-inline'"),
             element("title", data.title()),
-            new Html.Style(CSS));
+            new HtmlNode.Style(CSS));
     var file = new StringBuilder("<!DOCTYPE html>\n");
     element("html", head, page.body).with("lang", "en").writeTo(file);
     return file.append('\n').toString();
@@ -111,7 +111,7 @@ public final class HtmlReport extends ReportPage {
                 element("p", since).with("class", "soft"))
             .with("class", String.join(" ", "concern", problem.severity().label()));
     var steps =
-        problem.next().stream()
+        problem.nextSteps().stream()
             .map(step ->
                 ReportedProblem.isCommand(step)
                     ? element("li", element("code", step))
@@ -157,7 +157,7 @@ public final class HtmlReport extends ReportPage {
     var element = element(name, text.text());
     var style = text.style().name().toLowerCase(Locale.ROOT);
     if (text.bar() != null) {
-      return element.add(Svg.bar(text.bar(), style));
+      return element.add(SvgElements.bar(text.bar(), style));
     }
     return switch (text.style()) {
       case PLAIN -> element;

@@ -7,11 +7,11 @@ import java.util.stream.Collectors;
 
 /// Renders a report as GitHub-flavoured Markdown, for tickets and chats. Text is escaped, so it
 /// cannot become a heading, table border, link or tag.
-public final class MarkdownReport extends ReportPage {
+public final class MarkdownReport extends ReportRenderer {
   private static final Pattern SPECIAL = Pattern.compile("[\\\\`*_\\[\\]<>|~&#@!]");
   private static final Pattern LINK = Pattern.compile("(?i)(://|www\\.)");
   private static final Pattern MARK = Pattern.compile("^(\\s*)([-+=]|\\d+[.)])");
-  private static final Pattern UNSEEN =
+  private static final Pattern INVISIBLE =
       Pattern.compile("[\\p{Cc}\\u2028\\u2029\\u202a-\\u202e\\u2066-\\u2069]");
 
   private final List<String> blocks = new ArrayList<>();
@@ -19,7 +19,7 @@ public final class MarkdownReport extends ReportPage {
   private MarkdownReport() {}
 
   /// Renders the complete Markdown document.
-  public static String of(ReportData data) {
+  public static String render(ReportData data) {
     var page = new MarkdownReport();
     new ReportLayout(data, page).write();
     return String.join("\n\n", page.blocks) + "\n";
@@ -45,7 +45,7 @@ public final class MarkdownReport extends ReportPage {
     heading(3, title);
     blocks.add(escape(problem.meaning() + " " + since));
     list(
-        problem.next().stream()
+        problem.nextSteps().stream()
             .map(step -> ReportedProblem.isCommand(step) ? code(step) : escape(step))
             .toList());
   }
@@ -74,8 +74,8 @@ public final class MarkdownReport extends ReportPage {
         .collect(Collectors.joining(" | ", "| ", " |"));
   }
 
-  static String escape(String words) {
-    var plain = UNSEEN.matcher(words).replaceAll(" ");
+  static String escape(String text) {
+    var plain = INVISIBLE.matcher(text).replaceAll(" ");
     var special = SPECIAL.matcher(plain).replaceAll("\\\\$0");
     var unlinked =
         LINK.matcher(special)
@@ -92,8 +92,8 @@ public final class MarkdownReport extends ReportPage {
   }
 
   /// Wraps the text in a code span with enough backticks.
-  static String code(String words) {
-    var plain = UNSEEN.matcher(words).replaceAll(" ");
+  static String code(String text) {
+    var plain = INVISIBLE.matcher(text).replaceAll(" ");
     var fence = "`";
     while (plain.contains(fence)) {
       fence += "`";

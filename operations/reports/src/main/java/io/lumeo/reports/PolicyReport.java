@@ -17,25 +17,25 @@ public record PolicyReport(
     boolean isOverdue,
     @Nullable Instant lastVerified,
     int snapshots,
-    List<Copies> copies,
+    List<ReplicationProgress> copies,
     List<Verdict> verdicts) {
-  private static final int MOST_VERDICTS = 30;
+  private static final int MAX_VERDICTS = 30;
 
   /// The progress of one destination.
   ///
   /// @param upTo the time up to which snapshots were transferred; null if none was
-  public record Copies(String host, @Nullable Instant upTo) {}
+  public record ReplicationProgress(String host, @Nullable Instant upTo) {}
 
   /// The decision of the next retention run for a snapshot.
   public record Verdict(String snapshot, boolean isKept, String reason) {
-    String word() {
+    String label() {
       return isKept ? "kept" : "to be deleted";
     }
   }
 
   public PolicyReport {
     copies = List.copyOf(copies);
-    verdicts = List.copyOf(verdicts.subList(0, Math.min(MOST_VERDICTS, verdicts.size())));
+    verdicts = List.copyOf(verdicts.subList(0, Math.min(MAX_VERDICTS, verdicts.size())));
   }
 
   /// The line above the verdicts.

@@ -1,7 +1,7 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.Thresholds;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.Comparator;
@@ -17,12 +17,12 @@ public record PoolReport(
     String name,
     String kind,
     SpaceUsage data,
-    Thresholds dataThresholds,
+    UsageThresholds dataThresholds,
     @Nullable SpaceUsage metadata,
-    Thresholds metadataThresholds,
+    UsageThresholds metadataThresholds,
     HealthStatus health,
-    Status status,
-    @Nullable Growth growth) {
+    DisplayStatus status,
+    @Nullable PoolUsageTrend growth) {
 
   static final Comparator<PoolReport> WORST_FIRST =
       Comparator.comparing((PoolReport pool) -> pool.health().state(), Comparator.reverseOrder())
@@ -37,11 +37,11 @@ public record PoolReport(
   }
 
   boolean canFill() {
-    return !dataThresholds.equals(Thresholds.NONE);
+    return !dataThresholds.equals(UsageThresholds.NONE);
   }
 
   /// The worst threshold that its data or metadata have reached.
-  Status usageLevel() {
+  DisplayStatus usageLevel() {
     var level = dataThresholds.status(data.ratio());
     return metadata == null ? level : level.or(metadataThresholds.status(metadata.ratio()));
   }

@@ -12,32 +12,32 @@ import java.util.stream.Stream;
 /// @param from the start of the reporting period
 /// @param until its end
 /// @param zone the time zone for display
-/// @param concerns the open problems, in any order
-/// @param done the actions of the period, in any order
+/// @param problems the open problems, in any order
+/// @param actions the actions of the period, in any order
 /// @param plans the capacity plan of each volume group, followed by the total
-/// @param measured the benchmark results, in any order
+/// @param benchmarks the benchmark results, in any order
 public record ReportData(
     String title,
     Instant from,
     Instant until,
-    Instant madeAt,
+    Instant createdAt,
     ZoneId zone,
     List<HostReport> hosts,
-    List<ReportedProblem> concerns,
-    List<ReportedAction> done,
+    List<ReportedProblem> problems,
+    List<ReportedAction> actions,
     List<CapacityPlan> plans,
-    List<Measured> measured) {
+    List<ReportedBenchmark> benchmarks) {
 
   public ReportData {
     plans = List.copyOf(plans);
-    measured = List.copyOf(measured);
+    benchmarks = List.copyOf(benchmarks);
     hosts = List.copyOf(hosts);
-    concerns = List.copyOf(concerns);
-    done = List.copyOf(done);
+    problems = List.copyOf(problems);
+    actions = List.copyOf(actions);
   }
 
-  List<ReportedProblem> concernsWorstFirst() {
-    return concerns.stream()
+  List<ReportedProblem> problemsWorstFirst() {
+    return problems.stream()
         .sorted(
             Comparator.comparing(ReportedProblem::severity, Comparator.reverseOrder())
                 .thenComparing(ReportedProblem::since)
@@ -50,16 +50,16 @@ public record ReportData(
     return hosts.stream()
         .sorted(
             Comparator.comparing(HostReport::isReachable)
-                .thenComparing(this::gravity, Comparator.reverseOrder())
+                .thenComparing(this::severityRank, Comparator.reverseOrder())
                 .thenComparing(HostReport::name))
         .toList();
   }
 
   /// Returns 0 for a host without problems.
-  private int gravity(HostReport host) {
-    return concerns.stream()
-        .filter(concern -> concern.host().equals(host.name()))
-        .mapToInt(concern -> List.of(Severity.values()).indexOf(concern.severity()) + 1)
+  private int severityRank(HostReport host) {
+    return problems.stream()
+        .filter(problem -> problem.host().equals(host.name()))
+        .mapToInt(problem -> List.of(Severity.values()).indexOf(problem.severity()) + 1)
         .max()
         .orElse(0);
   }
@@ -69,7 +69,7 @@ public record ReportData(
   }
 
   /// Whether the pools that can fill have forecasts. One that repeats another has no growth.
-  boolean isAllForeseen() {
+  boolean hasAllForecasts() {
     var filling = pools().filter(PoolReport::canFill).toList();
     var growths = filling.stream().flatMap(pool -> Stream.ofNullable(pool.growth())).toList();
     return filling.isEmpty()
@@ -77,20 +77,20 @@ public record ReportData(
   }
 
   /// The pools forecast to fill up, earliest first.
-  List<Foreseen> firstToBeFull() {
+  List<FillingPool> firstToBeFull() {
     return hosts.stream()
         .flatMap(host ->
             host.pools().stream()
                 .filter(pool -> pool.growth() != null && pool.growth().full() != null)
-                .map(pool -> new Foreseen(host, pool, pool.growth(), pool.growth().full())))
-        .sorted(Comparator.comparing(foreseen -> foreseen.full().early()))
+                .map(pool -> new FillingPool(host, pool, pool.growth(), pool.growth().full())))
+        .sorted(Comparator.comparing(entry -> entry.full().early()))
         .toList();
   }
 
   /// A pool and when it will be full.
-  record Foreseen(HostReport host, PoolReport pool, Growth growth, Growth.Full full) {}
+  record FillingPool(HostReport host, PoolReport pool, PoolUsageTrend growth, PoolUsageTrend.FullDateRange full) {}
 
-  List<ReportedAction> doneNewestFirst() {
-    return done.stream().sorted(Comparator.comparing(ReportedAction::at).reversed()).toList();
+  List<ReportedAction> actionsNewestFirst() {
+    return actions.stream().sorted(Comparator.comparing(ReportedAction::at).reversed()).toList();
   }
 }

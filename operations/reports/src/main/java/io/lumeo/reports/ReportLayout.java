@@ -1,16 +1,16 @@
 package io.lumeo.reports;
 
-import static io.lumeo.reports.ReportPage.Text.name;
-import static io.lumeo.reports.ReportPage.Text.plain;
+import static io.lumeo.reports.ReportRenderer.Text.name;
+import static io.lumeo.reports.ReportRenderer.Text.plain;
 
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.Thresholds;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.ReportPage.Chart;
-import io.lumeo.reports.ReportPage.Figure;
-import io.lumeo.reports.ReportPage.Style;
-import io.lumeo.reports.ReportPage.Text;
+import io.lumeo.reports.ReportRenderer.Chart;
+import io.lumeo.reports.ReportRenderer.Figure;
+import io.lumeo.reports.ReportRenderer.Style;
+import io.lumeo.reports.ReportRenderer.Text;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -31,9 +31,9 @@ final class ReportLayout {
   private static final String NONE = "–";
 
   private final ReportData data;
-  private final ReportPage page;
+  private final ReportRenderer page;
 
-  ReportLayout(ReportData data, ReportPage page) {
+  ReportLayout(ReportData data, ReportRenderer page) {
     this.data = data;
     this.page = page;
   }
@@ -42,11 +42,11 @@ final class ReportLayout {
     page.heading(1, data.title());
     remark(
         "From %s to %s, generated %s (%s)."
-            .formatted(time(data.from()), time(data.until()), time(data.madeAt()), data.zone()));
+            .formatted(time(data.from()), time(data.until()), time(data.createdAt()), data.zone()));
     summary();
     problems();
     forecasts();
-    purchases();
+    capacityPlans();
     page.heading(2, "Hosts");
     data.hostsWorstFirst().forEach(this::host);
     measurements();
@@ -69,19 +69,19 @@ final class ReportLayout {
         .filter(PoolReport::isFull)
         .findFirst()
         .map(pool -> new Figure("now", pool.name() + " is out of space"))
-        .or(() -> withoutDate(Status.CRITICAL))
+        .or(() -> withoutDate(DisplayStatus.CRITICAL))
         .or(() ->
             data.firstToBeFull().stream()
                 .findFirst()
                 .map(first ->
                     new Figure(date(first.full().early()), first.pool().name() + " may be full")))
-        .or(() -> withoutDate(Status.WARNING))
+        .or(() -> withoutDate(DisplayStatus.WARNING))
         .orElseGet(() ->
-            new Figure(data.isAllForeseen() ? "none" : "not known yet", "pools forecast to fill up"));
+            new Figure(data.hasAllForecasts() ? "none" : "not known yet", "pools forecast to fill up"));
   }
 
   /// The fullest pool that is at this level and has no date.
-  private Optional<Figure> withoutDate(Status level) {
+  private Optional<Figure> withoutDate(DisplayStatus level) {
     return data.pools()
         .filter(pool -> pool.usageLevel() == level)
         .filter(pool -> pool.growth() == null || pool.growth().full() == null)
@@ -92,15 +92,15 @@ final class ReportLayout {
 
   private String count(Severity severity) {
     return Long.toString(
-        data.concerns().stream().filter(concern -> concern.severity() == severity).count());
+        data.problems().stream().filter(concern -> concern.severity() == severity).count());
   }
 
   private void problems() {
     page.heading(2, "Action required");
-    if (data.concerns().isEmpty()) {
+    if (data.problems().isEmpty()) {
       page.paragraph(withoutAlerts());
     }
-    for (var problem : data.concernsWorstFirst()) {
+    for (var problem : data.problemsWorstFirst()) {
       page.problem(
           problem,
           problem.severity().label().toUpperCase(Locale.ROOT) + ": " + problem.title(),
@@ -128,8 +128,8 @@ final class ReportLayout {
   }
 
   private void forecasts() {
-    var foreseen = data.firstToBeFull();
-    if (foreseen.isEmpty()) {
+    var filling = data.firstToBeFull();
+    if (filling.isEmpty()) {
       return;
     }
     page.heading(2, "Capacity forecast");
@@ -137,7 +137,7 @@ final class ReportLayout {
         "Each pool has an 80 % probability of filling up between the two dates.");
     table(
         List.of("Host", "Pool", "Full", "Growth", "Confidence"),
-        foreseen,
+        filling,
         one ->
             List.of(
                 name(one.host().name()),
@@ -147,7 +147,7 @@ final class ReportLayout {
                 plain(one.growth().confidence())));
   }
 
-  private void purchases() {
+  private void capacityPlans() {
     if (data.plans().isEmpty()) {
       return;
     }
@@ -158,10 +158,10 @@ final class ReportLayout {
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));
     }
-    table(titles, data.plans(), ReportLayout::purchase);
+    table(titles, data.plans(), ReportLayout::capacityRow);
   }
 
-  private static List<Text> purchase(CapacityPlan plan) {
+  private static List<Text> capacityRow(CapacityPlan plan) {
     var row = new ArrayList<Text>();
     row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
     row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
@@ -177,11 +177,11 @@ final class ReportLayout {
   private void host(HostReport host) {
     page.heading(3, host.name());
     if (!host.isReachable()) {
-      var why =
+      var message =
           host.seenAt() == null
               ? "The host has never responded."
               : "The host is unreachable. The data below is from %s.".formatted(time(host.seenAt()));
-      page.paragraph(new Text(why, Style.BAD));
+      page.paragraph(new Text(message, Style.BAD));
     }
     host.warnings().forEach(warning -> page.paragraph(new Text(warning, Style.WARN)));
     pools(host.pools());
@@ -228,7 +228,7 @@ final class ReportLayout {
     page.charts(charts);
   }
 
-  private String outlook(Growth growth) {
+  private String outlook(PoolUsageTrend growth) {
     if (growth.full() != null) {
       return full(growth.full());
     }
@@ -255,7 +255,7 @@ final class ReportLayout {
         table(
             List.of("Snapshot", "Retention", "Reason"),
             policy.verdicts(),
-            one -> List.of(name(one.snapshot()), plain(one.word()), plain(one.reason())));
+            one -> List.of(name(one.snapshot()), plain(one.label()), plain(one.reason())));
       }
     }
   }
@@ -276,37 +276,37 @@ final class ReportLayout {
   }
 
   private void measurements() {
-    if (data.measured().isEmpty()) {
+    if (data.benchmarks().isEmpty()) {
       return;
     }
     page.heading(2, "Benchmark results");
     remark("Measured on scratch volumes on the same disks.");
     table(
         List.of("Benchmark", "Machine", "Parameters", "Results", "Date"),
-        data.measured(),
+        data.benchmarks(),
         one ->
             List.of(
-                name(one.study()),
+                name(one.benchmark()),
                 name(one.machine()),
-                name(one.with()),
+                name(one.parameters()),
                 name(one.figures()),
                 plain(date(one.at()))));
   }
 
   private void actions() {
     page.heading(2, "Activity");
-    if (data.done().isEmpty()) {
+    if (data.actions().isEmpty()) {
       remark("No activity in this period.");
     }
     table(
         List.of("Time", "Host", "Actor", "Action", "Target", "Result", "Details"),
-        data.doneNewestFirst(),
+        data.actionsNewestFirst(),
         action ->
             List.of(
                 plain(time(action.at())),
                 name(action.host()),
                 name(action.actor()),
-                name(action.what()),
+                name(action.verb()),
                 name(action.target()),
                 plain(action.result()),
                 plain(action.detail())));
@@ -333,7 +333,7 @@ final class ReportLayout {
   }
 
   /// `2026-03-01 12:00 on backup`.
-  private String copies(List<PolicyReport.Copies> copies) {
+  private String copies(List<PolicyReport.ReplicationProgress> copies) {
     return copies.isEmpty()
         ? NONE
         : copies.stream()
@@ -345,13 +345,13 @@ final class ReportLayout {
   }
 
   /// Formats the range of dates on which a resource may be full.
-  private String full(Growth.Full full) {
+  private String full(PoolUsageTrend.FullDateRange full) {
     var late = full.late() == null ? "beyond the forecast horizon" : date(full.late());
     var middle = full.middle() == null ? "" : ", most likely around " + date(full.middle());
-    return "%s between %s and %s%s".formatted(full.what(), date(full.early()), late, middle);
+    return "%s between %s and %s%s".formatted(full.resource(), date(full.early()), late, middle);
   }
 
-  private static Text perDay(@Nullable Growth growth) {
+  private static Text perDay(@Nullable PoolUsageTrend growth) {
     if (growth == null) {
       return plain(NONE);
     }
@@ -359,7 +359,7 @@ final class ReportLayout {
     return plain((bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
   }
 
-  private static Text bar(String label, @Nullable SpaceUsage usage, Thresholds thresholds) {
+  private static Text bar(String label, @Nullable SpaceUsage usage, UsageThresholds thresholds) {
     return usage == null
         ? plain(label + NONE)
         : new Text(label + use(usage), Style.of(thresholds.status(usage.ratio())), usage.ratio());
@@ -376,13 +376,13 @@ final class ReportLayout {
   }
 
   /// The reason if the health is bad, else the status by the alerts.
-  private static Text health(HealthStatus health, Status status) {
+  private static Text health(HealthStatus health, DisplayStatus status) {
     var word =
         (health.isOk() ? status.name() : health.state().name())
             .toLowerCase(Locale.ROOT)
             .replace('_', ' ');
     return new Text(
         health.message().isEmpty() ? word : word + ": " + health.reason(),
-        status == Status.OK && !health.isOk() ? Style.WARN : Style.of(status));
+        status == DisplayStatus.OK && !health.isOk() ? Style.WARN : Style.of(status));
   }
 }

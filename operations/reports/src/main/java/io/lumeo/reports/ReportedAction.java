@@ -5,7 +5,7 @@ import java.time.Instant;
 /// A completed or rejected action in a report.
 ///
 /// @param actor the requesting user or policy
-/// @param what such as `extend` or `snapshot create`
+/// @param verb such as `extend` or `snapshot create`
 /// @param target the affected object
 /// @param result such as `done`, `refused`, `failed`
 /// @param detail the change, or the reason for the failure
@@ -13,7 +13,7 @@ public record ReportedAction(
     Instant at,
     String host,
     String actor,
-    String what,
+    String verb,
     String target,
     String result,
     String detail) {}

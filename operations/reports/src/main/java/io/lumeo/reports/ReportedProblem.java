@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.AlertNotification;
 import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.List;
@@ -8,17 +8,17 @@ import java.util.List;
 /// A problem that a report lists as requiring action.
 ///
 /// @param host the affected host, or empty
-/// @param next the suggested steps
+/// @param nextSteps the suggested steps
 public record ReportedProblem(
     Severity severity,
     String host,
     String title,
     String meaning,
-    List<String> next,
+    List<String> nextSteps,
     Instant since) {
 
   public ReportedProblem {
-    next = List.copyOf(next);
+    nextSteps = List.copyOf(nextSteps);
   }
 
   /// Whether one of the steps is a command. A sentence begins with a capital, and no command does.
@@ -27,7 +27,7 @@ public record ReportedProblem(
   }
 
   /// An alert that fires.
-  public static ReportedProblem of(Notice notice) {
+  public static ReportedProblem of(AlertNotification notice) {
     return new ReportedProblem(
         notice.severity(),
         notice.alert().labels().getOrDefault("host", ""),

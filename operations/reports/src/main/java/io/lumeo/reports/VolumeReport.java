@@ -1,7 +1,7 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.Thresholds;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -22,9 +22,9 @@ public record VolumeReport(
     @Nullable SpaceUsage data,
     @Nullable String mountPoint,
     @Nullable SpaceUsage fileSystem,
-    Thresholds thresholds,
+    UsageThresholds thresholds,
     HealthStatus health,
-    Status status) {
+    DisplayStatus status) {
 
   static final Comparator<VolumeReport> WORST_FIRST =
       Comparator.comparing(

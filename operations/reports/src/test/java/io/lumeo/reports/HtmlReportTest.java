@@ -25,8 +25,8 @@ class HtmlReportTest {
   private static final Pattern TAG = Pattern.compile("<(/?)([a-zA-Z!][a-zA-Z0-9]*)");
 
   @Test
-  void thePageSaysEverything() {
-    assertThat(HtmlReport.of(SampleReport.week()))
+  void rendersAllSections() {
+    assertThat(HtmlReport.render(SampleReport.week()))
         .contains("From 2026-03-02 07:00 to 2026-03-09 07:00")
         .contains("2 of 3")
         .contains("91 GiB of 100 GiB (91 %)")
@@ -45,7 +45,7 @@ class HtmlReportTest {
 
   @Test
   void theWorstComesFirst() {
-    var page = HtmlReport.of(SampleReport.week());
+    var page = HtmlReport.render(SampleReport.week());
     assertThat(page.indexOf("CRITICAL: Data of pool")).isLessThan(page.indexOf("WARNING: Policy"));
     assertThat(page.indexOf("<h3>web2")).isLessThan(page.indexOf("<h3>db1"));
     assertThat(page.indexOf("<h3>db1")).isLessThan(page.indexOf("<h3>web1"));
@@ -54,8 +54,8 @@ class HtmlReportTest {
   }
 
   @Test
-  void thePageNeedsNothingElse() {
-    var page = HtmlReport.of(SampleReport.week());
+  void pageIsSelfContained() {
+    var page = HtmlReport.render(SampleReport.week());
     assertThat(page)
         .contains("default-src 'none'".replace("'", "&#39;"))
         .doesNotContain(
@@ -64,17 +64,17 @@ class HtmlReportTest {
   }
 
   @Test
-  void thePageIsForPaperAndPhoneAndNight() {
-    assertThat(HtmlReport.of(SampleReport.week()))
+  void supportsPrintMobileAndDarkMode() {
+    assertThat(HtmlReport.render(SampleReport.week()))
         .contains("@media print", "@media (max-width:40rem)", "prefers-color-scheme:dark")
         .contains("width=device-width");
   }
 
   @Test
-  void aReportOfNothingSaysSo() {
-    assertThat(HtmlReport.of(SampleReport.empty()))
+  void rendersEmptyReport() {
+    assertThat(HtmlReport.render(SampleReport.empty()))
         .contains("No action required.", "No activity in this period.", "0 of 0");
-    assertThat(MarkdownReport.of(SampleReport.empty()))
+    assertThat(MarkdownReport.render(SampleReport.empty()))
         .contains("No action required.", "No activity in this period.");
   }
 
@@ -92,8 +92,8 @@ class HtmlReportTest {
         "</style><script>"
       })
   void aNameStaysAName(String hostile) throws Exception {
-    var page = HtmlReport.of(SampleReport.named(hostile, hostile));
-    var harmless = HtmlReport.of(SampleReport.named("harmless", "harmless"));
+    var page = HtmlReport.render(SampleReport.named(hostile, hostile));
+    var harmless = HtmlReport.render(SampleReport.named("harmless", "harmless"));
     assertThat(tags(page)).isEqualTo(tags(harmless));
     assertThat(page).doesNotContain("\u202e", "\u0000", "\u001b");
     var document = parse(page);
@@ -122,13 +122,13 @@ class HtmlReportTest {
 
   @Test
   void anElementHasAnOrdinaryName() {
-    assertThatThrownBy(() -> Html.element("a b")).hasMessageContaining("is not a valid");
-    assertThatThrownBy(() -> Html.element("a").with("x=\"", "y")).hasMessageContaining("not a valid");
-    assertThatThrownBy(() -> new Html.Style("</style>")).hasMessageContaining("must not contain");
+    assertThatThrownBy(() -> HtmlNode.element("a b")).hasMessageContaining("is not a valid");
+    assertThatThrownBy(() -> HtmlNode.element("a").with("x=\"", "y")).hasMessageContaining("not a valid");
+    assertThatThrownBy(() -> new HtmlNode.Style("</style>")).hasMessageContaining("must not contain");
   }
 
   @Test
-  void theChartShowsWhatWasAndWhatIsForeseenAndTheSize() throws Exception {
+  void chartShowsHistoryForecastAndSize() throws Exception {
     var chart = GrowthChart.of(SampleReport.growth(), ZoneId.of("UTC"), "vg0/pool0").orElseThrow();
     var text = new StringBuilder();
     chart.writeTo(text);
@@ -158,7 +158,7 @@ class HtmlReportTest {
   @Test
   void thereIsNoChartOfOneMoment() {
     var growth = SampleReport.growth();
-    var one = new Growth(1, growth.history().subList(0, 1), List.of(), 0, null, "low", "");
+    var one = new PoolUsageTrend(1, growth.history().subList(0, 1), List.of(), 0, null, "low", "");
     assertThat(GrowthChart.of(one, ZoneId.of("UTC"), "x")).isEmpty();
   }
 
@@ -166,11 +166,11 @@ class HtmlReportTest {
   @ValueSource(longs = {0, 1, 900, 5_000, 3_000_000, 700L << 30, 9L << 50})
   void aChartOfAnySizeHasAHandfulOfLines(long size) {
     var growth =
-        new Growth(
+        new PoolUsageTrend(
             size,
             List.of(
-                new Growth.Point(SampleReport.NOW, 0),
-                new Growth.Point(SampleReport.NOW.plus(Duration.ofDays(1)), size)),
+                new PoolUsageTrend.Point(SampleReport.NOW, 0),
+                new PoolUsageTrend.Point(SampleReport.NOW.plus(Duration.ofDays(1)), size)),
             List.of(),
             0,
             null,
@@ -187,7 +187,7 @@ class HtmlReportTest {
     var file =
         (directoryOfChoice.isBlank() ? directory : Path.of(directoryOfChoice))
             .resolve("report.html");
-    Files.writeString(file, HtmlReport.of(SampleReport.week()));
+    Files.writeString(file, HtmlReport.render(SampleReport.week()));
     assertThat(file).isNotEmptyFile().content().endsWith("</html>\n");
   }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.Evaluator;
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.Thresholds;
-import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.AlertEvaluator;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.SpaceUsage;
@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MarkdownReportTest {
 
   @Test
-  void itSaysTheSameAsThePage() {
-    assertThat(MarkdownReport.of(SampleReport.week()))
+  void matchesHtmlContent() {
+    assertThat(MarkdownReport.render(SampleReport.week()))
         .startsWith("# Storage of the week\n\nFrom 2026-03-02 07:00")
         .contains("### CRITICAL: Data of pool vg0/pool0 on db1 is 91 % full")
         .contains("- `lvextend -L +10G vg0/pool0`\n- `fstrim -av`\n- Stop the writer.")
@@ -53,8 +53,8 @@ class MarkdownReportTest {
         "\\| escaped"
       })
   void aNameStaysAName(String hostile) {
-    var report = MarkdownReport.of(SampleReport.named(hostile, hostile));
-    var harmless = MarkdownReport.of(SampleReport.named("harmless", "harmless"));
+    var report = MarkdownReport.render(SampleReport.named(hostile, hostile));
+    var harmless = MarkdownReport.render(SampleReport.named("harmless", "harmless"));
     assertThat(report.lines().count()).isEqualTo(harmless.lines().count());
     assertThat(report.replaceAll("\\\\.", ""))
         .doesNotContain("<script", "](", "https://", "@everyone", "www.")
@@ -74,7 +74,7 @@ class MarkdownReportTest {
         "12 GiB~12 GiB",
         "a#1~a\\#1"
       })
-  void onlyWhatMeansSomethingIsEscaped(String text, String escaped) {
+  void escapesOnlyMarkup(String text, String escaped) {
     assertThat(MarkdownReport.escape(text)).isEqualTo(escaped);
   }
 
@@ -85,9 +85,9 @@ class MarkdownReportTest {
   }
 
   @Test
-  void whatIsToBeBoughtAndWhatWasMeasuredAreTables() {
+  void rendersCapacityAndBenchmarkTables() {
     for (var report :
-        List.of(MarkdownReport.of(SampleReport.week()), HtmlReport.of(SampleReport.week()))) {
+        List.of(MarkdownReport.render(SampleReport.week()), HtmlReport.render(SampleReport.week()))) {
       assertThat(report)
           .contains("Capacity planning", "In 12 months", "310 GiB: buy 110 GiB")
           .contains("200 GiB (1 of its parts too new to forecast)")
@@ -103,22 +103,22 @@ class MarkdownReportTest {
     "85, 0, new is past its threshold: 85 %",
     "10, 0, pools forecast to fill up: not known yet"
   })
-  void aPoolThatIsTooNewToForeseeIsNotCalledSafe(long used, long metadataUsed, String summary) {
+  void poolWithoutForecastIsNotReportedSafe(long used, long metadataUsed, String summary) {
     assertThat(reportOf(pool("new", used, metadataUsed, growth(List.of()))))
         .contains("- " + summary + "\n")
         .doesNotContain("not forecast to fill up");
   }
 
   @Test
-  void aDegradedPoolNeedsAPersonBeforeItsAlertIsRaised() {
-    var degraded = JsonRecordMapper.with(pool("new", 10, 0, growth(List.of())), "status", Status.WARNING);
+  void reportsDegradedPoolBeforeAlert() {
+    var degraded = JsonRecordMapper.with(pool("new", 10, 0, growth(List.of())), "status", DisplayStatus.WARNING);
     assertThat(reportOf(degraded))
         .contains("is not healthy")
         .doesNotContain("No action required");
   }
 
   @Test
-  void aFullPoolNeedsAPersonBeforeItsAlertIsRaised() {
+  void reportsFullPoolBeforeAlert() {
     assertThat(reportOf(pool("new", 100, 0, growth(List.of()))))
         .contains("No alert is raised, but new is out of space.")
         .doesNotContain("No action required");
@@ -135,12 +135,12 @@ class MarkdownReportTest {
     assertThat(reportOf(steady)).contains("pools forecast to fill up: none");
   }
 
-  private static Growth growth(List<Growth.Band> forecast) {
-    return new Growth(100, SampleReport.growth().history(), forecast, 0, null, "low", "");
+  private static PoolUsageTrend growth(List<PoolUsageTrend.Band> forecast) {
+    return new PoolUsageTrend(100, SampleReport.growth().history(), forecast, 0, null, "low", "");
   }
 
-  private static PoolReport pool(String name, long used, long metadataUsed, Growth growth) {
-    var levels = new Thresholds(0.8, 0.9);
+  private static PoolReport pool(String name, long used, long metadataUsed, PoolUsageTrend growth) {
+    var levels = new UsageThresholds(0.8, 0.9);
     return new PoolReport(
         name,
         "pool",
@@ -149,7 +149,7 @@ class MarkdownReportTest {
         new SpaceUsage(100, metadataUsed),
         levels,
         HealthStatus.ok(),
-        Status.OK,
+        DisplayStatus.OK,
         growth);
   }
 
@@ -164,27 +164,27 @@ class MarkdownReportTest {
             List.of(),
             List.of(),
             List.of());
-    return MarkdownReport.of(JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
+    return MarkdownReport.render(JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
   }
 
   @Test
-  void aConcernIsMadeOfAnAlert() {
+  void convertsAlertToProblem() {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "snap"));
-    var full = Observation.of("lumeo_snapshot_cow_used_ratio", labels, 0.95);
+    var full = MetricSample.of("lumeo_snapshot_cow_used_ratio", labels, 0.95);
     var notice =
-        Evaluator.evaluate(
+        AlertEvaluator.evaluate(
                 AlertState.empty(),
-                List.of(Observation.of("lumeo_host_up", Map.of("host", "db1"), 1), full),
+                List.of(MetricSample.of("lumeo_host_up", Map.of("host", "db1"), 1), full),
                 AlertSettings.defaults(),
                 SampleReport.NOW)
-            .standing()
+            .firing()
             .getFirst();
     assertThat(ReportedProblem.of(notice))
         .satisfies(concern -> {
           assertThat(concern.host()).isEqualTo("db1");
           assertThat(concern.severity()).isEqualTo(Severity.CRITICAL);
           assertThat(concern.title()).contains("vg0/snap").contains("95 %");
-          assertThat(concern.next()).isNotEmpty();
+          assertThat(concern.nextSteps()).isNotEmpty();
           assertThat(concern.since()).isEqualTo(SampleReport.NOW);
         });
   }

@@ -1,10 +1,10 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.Growth.Band;
-import io.lumeo.reports.Growth.Full;
-import io.lumeo.reports.Growth.Point;
+import io.lumeo.reports.PoolUsageTrend.Band;
+import io.lumeo.reports.PoolUsageTrend.FullDateRange;
+import io.lumeo.reports.PoolUsageTrend.Point;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -86,7 +86,7 @@ final class SampleReport {
                     new CapacityPlan.Need(3, 180.0 * GIB, 0),
                     new CapacityPlan.Need(12, 310.0 * GIB, 110.0 * GIB)),
                 1)),
-        List.of(new Measured("snapshot-cost", "db1", "snapshot classic", "write iops 812", NOW)));
+        List.of(new ReportedBenchmark("snapshot-cost", "db1", "snapshot classic", "write iops 812", NOW)));
   }
 
   static ReportData empty() {
@@ -125,8 +125,8 @@ final class SampleReport {
                     NOW,
                     24,
                     List.of(
-                        new PolicyReport.Copies("backup", NOW.minus(Duration.ofHours(1))),
-                        new PolicyReport.Copies("far", null)),
+                        new PolicyReport.ReplicationProgress("backup", NOW.minus(Duration.ofHours(1))),
+                        new PolicyReport.ReplicationProgress("far", null)),
                     List.of()),
                 new PolicyReport(
                     policy,
@@ -136,7 +136,7 @@ final class SampleReport {
                     40,
                     List.of(),
                     verdicts(policy))),
-            new StatusBoard(List.of(), List.of()))
+            new HealthOverview(List.of(), List.of()))
         .withNotes(List.of("vg0/pool0 needs 20 GiB more until September."));
   }
 
@@ -150,7 +150,7 @@ final class SampleReport {
         .toList();
   }
 
-  static Growth growth() {
+  static PoolUsageTrend growth() {
     var history = new ArrayList<Point>();
     for (var day = 60; day >= 0; day--) {
       history.add(
@@ -166,12 +166,12 @@ final class SampleReport {
               (90.5 + day * 0.6) * GIB,
               (90.5 + day * 0.9) * GIB));
     }
-    return new Growth(
+    return new PoolUsageTrend(
         100 * GIB,
         history,
         forecast,
         0.6 * GIB,
-        new Full(
+        new FullDateRange(
             NOW.plus(Duration.ofDays(10)),
             NOW.plus(Duration.ofDays(16)),
             NOW.plus(Duration.ofDays(24)),
@@ -180,8 +180,8 @@ final class SampleReport {
         "Theil-Sen line over 60 days, mean error 0.9 GiB at 7 days.");
   }
 
-  private static Growth slow() {
-    return new Growth(
+  private static PoolUsageTrend slow() {
+    return new PoolUsageTrend(
         200 * GIB,
         List.of(new Point(NOW.minus(Duration.ofDays(9)), 150.0 * GIB), new Point(NOW, 149.0 * GIB)),
         List.of(),

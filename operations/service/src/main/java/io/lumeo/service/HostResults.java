@@ -5,6 +5,6 @@ import java.util.List;
 
 /// Rows collected from several hosts, some of which may be unreachable.
 ///
-/// @param answered the number of hosts that responded
+/// @param reachableCount the number of hosts that responded
 /// @param failures one for each unreachable host
-public record HostResults<T>(List<T> rows, int answered, List<StorageSystemException> failures) {}
+public record HostResults<T>(List<T> rows, int reachableCount, List<StorageSystemException> failures) {}

@@ -26,7 +26,7 @@ public record OperationResult(
     /// A dry run with a plan, which has no commands if nothing would change.
     PLANNED,
     /// A dry run of work that has no plan. The message is an imperative.
-    WOULD,
+    DRY_RUN,
     /// A dry run of a copy that the target already has.
     UP_TO_DATE,
     REFUSED,
@@ -47,25 +47,25 @@ public record OperationResult(
     var status =
         switch (result) {
           case ActionResult.Done _ -> Status.DONE;
-          case ActionResult.Would _ -> Status.PLANNED;
+          case ActionResult.DryRun _ -> Status.PLANNED;
           case ActionResult.Refused _ -> Status.REFUSED;
           case ActionResult.Unsupported _ -> Status.SKIPPED;
           case ActionResult.Failed _ -> Status.FAILED;
         };
     var commands =
-        result instanceof ActionResult.Would(var plan)
+        result instanceof ActionResult.DryRun(var plan)
             ? plan.steps().stream().map(Plan.Step::arguments).toList()
             : List.<List<String>>of();
     var cause = result instanceof ActionResult.Failed failed ? failed.cause() : null;
-    return new OperationResult(host, "", object, status, result.words(), commands, cause);
+    return new OperationResult(host, "", object, status, result.message(), commands, cause);
   }
 
   public static OperationResult done(String host, String object, String message) {
     return new OperationResult(host, object, Status.DONE, message);
   }
 
-  public static OperationResult would(String host, String object, String message) {
-    return new OperationResult(host, object, Status.WOULD, message);
+  public static OperationResult dryRun(String host, String object, String message) {
+    return new OperationResult(host, object, Status.DRY_RUN, message);
   }
 
   public OperationResult withVerb(String auditVerb) {

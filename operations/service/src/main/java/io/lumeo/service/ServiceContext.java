@@ -1,15 +1,15 @@
 package io.lumeo.service;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.change.Author;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationStore;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
@@ -24,17 +24,17 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// The context of one service request: the caller and its access to systems, state and
-/// configuration. Commands and plug-ins use a `LocalContext`, and servers a `ServerContext`. Not
+/// configuration. Commands and plug-ins use a `LocalServiceContext`, and servers a `ServerServiceContext`. Not
 /// thread-safe.
 ///
 /// A `system` parameter is the SYSTEM of an address; the empty string is the default system.
 public interface ServiceContext {
-  Requester requester();
+  UserInteraction requester();
 
   /// The caller as the audit log names it.
   ///
   /// @throws IOException if the user ID cannot be read
-  Author author() throws IOException;
+  ChangeAuthor author() throws IOException;
 
   TimeSource time();
 
@@ -44,13 +44,13 @@ public interface ServiceContext {
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  OpenSystem open(String system) throws StorageSystemException, IOException;
+  SystemHandle open(String system) throws StorageSystemException, IOException;
 
   /// Opens a host of a configuration, without contacting it.
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  HostSetup open(Configuration configuration, HostSettings host) throws StorageSystemException, IOException;
+  ManagedHost open(Configuration configuration, HostSettings host) throws StorageSystemException, IOException;
 
   /// Runs a query on a system and a recent inventory of it.
   ///
@@ -73,7 +73,7 @@ public interface ServiceContext {
   ///
   /// @throws StorageSystemException if the only selected host is unreachable
   /// @throws IOException if the configuration or the state database cannot be read
-  <T> HostResults<T> survey(
+  <T> HostResults<T> collectFromHosts(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
       throws StorageSystemException, IOException;
 
@@ -96,7 +96,7 @@ public interface ServiceContext {
   /// Opens the state database and the audit log for runs on behalf of the caller.
   ///
   /// @throws IOException if either cannot be opened
-  Workspace workspace(Optional<Configuration> configuration) throws IOException;
+  StateSession workspace(Optional<Configuration> configuration) throws IOException;
 
   /// Whether an agent is running for this configuration.
   ///
@@ -104,7 +104,7 @@ public interface ServiceContext {
   boolean hasAgent(Configuration configuration) throws IOException;
 
   /// Refreshes this process's cached data about a host.
-  void changed(String host);
+  void refresh(String host);
 
   /// The name of a volume or snapshot in results.
   String displayName(VolumeNameResolver names, Volume volume);
@@ -129,7 +129,7 @@ public interface ServiceContext {
     return requester().dryRun();
   }
 
-  /// Asks for [confirmation][Requester#confirm], unless this is a dry run.
+  /// Asks for [confirmation][UserInteraction#confirm], unless this is a dry run.
   ///
   /// @throws IOException if the caller declines or cannot be prompted
   default void confirm(String loss) throws IOException {
@@ -141,9 +141,9 @@ public interface ServiceContext {
   /// Rejects a dry run of an operation that cannot be planned.
   ///
   /// @throws StorageException if this is a dry run
-  default void requireNoDryRun(String what) throws StorageException {
+  default void requireNoDryRun(String operation) throws StorageException {
     if (dryRun()) {
-      throw new StorageException.Unsupported(what + " does not support a dry run");
+      throw new StorageException.Unsupported(operation + " does not support a dry run");
     }
   }
 
@@ -151,7 +151,7 @@ public interface ServiceContext {
     requester().warn(message);
   }
 
-  default ProgressScope progress(Activity activity) {
+  default ProgressScope progress(ProgressKind activity) {
     return requester().progress(activity);
   }
 
@@ -172,6 +172,6 @@ public interface ServiceContext {
     ///
     /// @throws StorageSystemException if the state query fails
     /// @throws IOException if the configuration or the state database cannot be read
-    T run(Optional<Database> database) throws StorageSystemException, IOException;
+    T run(Optional<StateDatabase> database) throws StorageSystemException, IOException;
   }
 }

@@ -11,12 +11,12 @@ public record SizeChange(int sign, long bytes) {
   /// Returns the new size in bytes, given the current size.
   ///
   /// @throws StorageException if a relative change overflows or the result is not positive
-  public long applyTo(long nowBytes) throws StorageException {
+  public long applyTo(long currentBytes) throws StorageException {
     if (sign == 0) {
       return bytes;
     }
     try {
-      var changed = Math.addExact(nowBytes, sign * bytes);
+      var changed = Math.addExact(currentBytes, sign * bytes);
       if (changed > 0) {
         return changed;
       }
@@ -26,6 +26,6 @@ public record SizeChange(int sign, long bytes) {
     throw new StorageException.InvalidArgument(
         "invalid size change %s%s: applied to %s, the result is out of range"
             .formatted(
-                sign < 0 ? "-" : "+", HumanFormat.flooredBytes(bytes), HumanFormat.flooredBytes(nowBytes)));
+                sign < 0 ? "-" : "+", HumanFormat.flooredBytes(bytes), HumanFormat.flooredBytes(currentBytes)));
   }
 }

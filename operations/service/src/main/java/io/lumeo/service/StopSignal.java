@@ -9,7 +9,7 @@ public interface StopSignal {
         public void arm() {}
 
         @Override
-        public boolean isAsked() {
+        public boolean isRequested() {
           return false;
         }
 
@@ -22,7 +22,7 @@ public interface StopSignal {
   void arm();
 
   /// Whether a signal has arrived.
-  boolean isAsked();
+  boolean isRequested();
 
   /// Blocks until a signal arrives or the thread is interrupted.
   void await();

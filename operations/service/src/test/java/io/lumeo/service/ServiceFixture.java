@@ -1,11 +1,11 @@
 package io.lumeo.service;
 
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.service.snapshot.NewSnapshot;
+import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.service.volume.NewVolume;
+import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystemException;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Calls services as a plug-in would, on two configured systems in memory, `a` and `b`. Each has
 /// the thin pool `vg/thin`.
-public abstract class ServiceFixture implements Requester {
+public abstract class ServiceFixture implements UserInteraction {
   protected static final long MIB = 1 << 20;
   private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
 
@@ -36,7 +36,7 @@ public abstract class ServiceFixture implements Requester {
   protected final List<String> confirmations = new ArrayList<>();
   protected boolean isDryRun;
   protected boolean declines;
-  protected LocalContext context;
+  protected LocalServiceContext context;
 
   /// Registered in `META-INF/services`.
   public static final class MemoryDriver implements StorageDriver {
@@ -72,7 +72,7 @@ public abstract class ServiceFixture implements Requester {
     var environment =
         new ProcessEnvironment(
             _ -> Optional.empty(), file, directory, real.connections(), real.time(), real.random());
-    context = new LocalContext(environment, SystemSelector.DEFAULT, this);
+    context = new LocalServiceContext(environment, SystemSelector.DEFAULT, this);
     create("db");
   }
 
@@ -85,7 +85,7 @@ public abstract class ServiceFixture implements Requester {
   public boolean confirm(String loss) throws IOException {
     confirmations.add(loss);
     if (declines) {
-      throw new Declined();
+      throw new ConfirmationDeclinedException();
     }
     return true;
   }
@@ -97,13 +97,13 @@ public abstract class ServiceFixture implements Requester {
   protected ChangeReport create(String name) throws StorageSystemException, IOException {
     return new VolumeService(context)
         .create(
-            new NewVolume(
+            new VolumeSpec(
                 at("vg/thin"), name, 64 * MIB, List.of(), null, null, null, new TreeMap<>()));
   }
 
   protected void snapshot(String name) throws StorageSystemException, IOException {
     new SnapshotService(context)
-        .create("a", List.of(new NewSnapshot("db", name, null, true, true, List.of())));
+        .create("a", List.of(new SnapshotSpec("db", name, null, true, true, List.of())));
   }
 
   protected VolumeNameResolver names(String system) throws StorageSystemException, IOException {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param options how the connection is encrypted: `sslmode` and the files it needs
 public record PostgresAddress(
     String host, int port, String database, Optional<String> user, Map<String, String> options) {
-  private static final int USUAL_PORT = 5432;
-  private static final Set<String> KNOWN = Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
+  private static final int DEFAULT_PORT = 5432;
+  private static final Set<String> SUPPORTED_OPTIONS = Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
 
   /// Parses a connection URL.
   ///
@@ -42,7 +42,7 @@ public record PostgresAddress(
     }
     return new PostgresAddress(
         uri.getHost().replaceAll("[\\[\\]]", ""),
-        uri.getPort() < 0 ? USUAL_PORT : uri.getPort(),
+        uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort(),
         database,
         user,
         options(uri.getQuery()));
@@ -53,7 +53,7 @@ public record PostgresAddress(
     if (query != null) {
       for (var option : Arrays.asList(query.split("&", -1))) {
         var parts = option.split("=", 2);
-        if (parts.length != 2 || !KNOWN.contains(parts[0])) {
+        if (parts.length != 2 || !SUPPORTED_OPTIONS.contains(parts[0])) {
           throw new IllegalArgumentException(
               "has an unsupported option; expected sslmode, sslrootcert, sslcert or sslkey");
         }
@@ -64,7 +64,7 @@ public record PostgresAddress(
   }
 
   /// The JDBC URL.
-  String forJdbc() {
+  String jdbcUrl() {
     return "jdbc:postgresql://%s:%d/%s"
         .formatted(hostInAddress(), port, URLEncoder.encode(database, StandardCharsets.UTF_8));
   }
@@ -75,7 +75,7 @@ public record PostgresAddress(
         .formatted(
             user.map(name -> name + "@").orElse(""),
             hostInAddress(),
-            port == USUAL_PORT ? "" : ":" + port,
+            port == DEFAULT_PORT ? "" : ":" + port,
             database);
   }
 

@@ -13,7 +13,7 @@ enum PostgresLock {
   WRITING(3);
 
   /// The key space, to avoid other programs' locks: "Lume".
-  private static final int SPACE = 0x4C756D65;
+  private static final int KEY_SPACE = 0x4C756D65;
 
   private final int number;
 
@@ -22,9 +22,9 @@ enum PostgresLock {
   }
 
   /// Tries to take it for this session; returns whether it is held.
-  boolean take(Handle handle) {
+  boolean tryAcquire(Handle handle) {
     return handle
-        .select("SELECT pg_try_advisory_lock(?, ?)", SPACE, number)
+        .select("SELECT pg_try_advisory_lock(?, ?)", KEY_SPACE, number)
         .mapTo(Boolean.class)
         .one();
   }
@@ -32,19 +32,19 @@ enum PostgresLock {
   /// Waits for it, and holds it until the transaction ends.
   void awaitInTransaction(Handle handle) {
     handle
-        .select("SELECT 1 FROM pg_advisory_xact_lock(?, ?)", SPACE, number)
+        .select("SELECT 1 FROM pg_advisory_xact_lock(?, ?)", KEY_SPACE, number)
         .mapTo(Integer.class)
         .one();
   }
 
   /// Whether any session has it.
-  boolean isTaken(Handle handle) {
+  boolean isHeld(Handle handle) {
     return handle
             .select(
                 "SELECT count(*) FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE"
                     + " l.locktype = 'advisory' AND l.granted AND d.datname = current_database()"
                     + " AND l.classid = %d AND l.objid = %d AND l.objsubid = 2"
-                        .formatted(SPACE, number))
+                        .formatted(KEY_SPACE, number))
             .mapTo(Integer.class)
             .one()
         > 0;

@@ -16,12 +16,12 @@ final class PostgresOwnership {
   /// Bookkeeping tables, left out of copies.
   static final Set<String> TABLES = Set.of("state_charge", "state_script");
 
-  private final StateLocation.PostgresDatabase place;
-  private long turn;
+  private final StateLocation.PostgresDatabase location;
+  private long epoch;
 
   /// The current or last owner.
-  record Holder(long turn, long process, String host) {
-    boolean isHere() throws StateException {
+  record Holder(long epoch, long process, String host) {
+    boolean isLocal() throws StateException {
       return host.equals(thisHost());
     }
 
@@ -31,36 +31,36 @@ final class PostgresOwnership {
     }
   }
 
-  PostgresOwnership(StateLocation.PostgresDatabase place) {
-    this.place = place;
+  PostgresOwnership(StateLocation.PostgresDatabase location) {
+    this.location = location;
   }
 
   /// Takes ownership until the session ends.
   ///
   /// @throws StateException if another process has it, or had it since this one lost it
-  void take(Handle handle) throws StateException {
-    if (!PostgresLock.OWNER.take(handle)) {
+  void acquire(Handle handle) throws StateException {
+    if (!PostgresLock.OWNER.tryAcquire(handle)) {
       var other = isPrepared(handle) ? last(handle) : Optional.<Holder>empty();
       throw new StateException(
           "%s is in use by %s; stop that process, or use another database"
-              .formatted(place, name(other)));
+              .formatted(location, name(other)));
     }
     prepare(handle);
     var last = last(handle);
-    if (turn == 0) {
-      turn = last.map(Holder::turn).orElse(0L) + 1;
+    if (epoch == 0) {
+      epoch = last.map(Holder::epoch).orElse(0L) + 1;
       handle.execute("DELETE FROM state_charge");
       handle.execute(
           "INSERT INTO state_charge VALUES (?, ?, ?)",
-          turn,
+          epoch,
           ProcessHandle.current().pid(),
           thisHost());
-    } else if (last.isEmpty() || last.get().turn() != turn) {
+    } else if (last.isEmpty() || last.get().epoch() != epoch) {
       throw new StateException(
           "the lock on %s was lost and %s took it over; restart this process"
-              .formatted(place, name(last)));
+              .formatted(location, name(last)));
     }
-    PostgresLock.OWNER_PUBLISHED.take(handle);
+    PostgresLock.OWNER_PUBLISHED.tryAcquire(handle);
   }
 
   private static String name(Optional<Holder> holder) {
@@ -86,8 +86,8 @@ final class PostgresOwnership {
     return isTrue(handle, "SELECT to_regclass('lumeo.state_charge') IS NOT NULL");
   }
 
-  private static boolean isTrue(Handle handle, String question) {
-    return handle.select(question).mapTo(Boolean.class).one();
+  private static boolean isTrue(Handle handle, String query) {
+    return handle.select(query).mapTo(Boolean.class).one();
   }
 
   private static Optional<Holder> last(Handle handle) {
@@ -99,7 +99,7 @@ final class PostgresOwnership {
 
   /// The current owner.
   static Optional<Holder> holder(Handle handle) {
-    return isPrepared(handle) && PostgresLock.OWNER_PUBLISHED.isTaken(handle)
+    return isPrepared(handle) && PostgresLock.OWNER_PUBLISHED.isHeld(handle)
         ? last(handle)
         : Optional.empty();
   }

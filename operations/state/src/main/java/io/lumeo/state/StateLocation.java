@@ -19,7 +19,7 @@ public sealed interface StateLocation {
   ///
   /// @param password read for every new connection
   /// @param formerFile the previous SQLite file; the first owner imports it
-  record PostgresDatabase(PostgresAddress address, Password password, Path formerFile)
+  record PostgresDatabase(PostgresAddress address, PasswordSupplier password, Path formerFile)
       implements StateLocation {
     @Override
     public String toString() {
@@ -29,7 +29,7 @@ public sealed interface StateLocation {
 
   /// Gives the password of a database.
   @FunctionalInterface
-  interface Password {
+  interface PasswordSupplier {
     /// The password; without one it is that of `PGPASSFILE` or `~/.pgpass`, as for `psql`.
     ///
     /// @throws IOException if it cannot be read, never with any part of it in the message

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// takes the first, which others probe with a brief shared lock. So a probe blocks neither a new
 /// owner nor other probes, and the pid is right whenever the first byte is locked.
 final class StateLock implements AutoCloseable {
-  private static final int SHOWN = 0;
-  private static final int RIGHT = 1;
+  private static final int PROBE_BYTE = 0;
+  private static final int OWNER_BYTE = 1;
 
   private final @Nullable FileChannel channel;
 
@@ -32,13 +32,13 @@ final class StateLock implements AutoCloseable {
     return new StateLock(null);
   }
 
-  static StateLock take(Path state) throws StateException {
-    var file = lockOf(state);
+  static StateLock acquire(Path state) throws StateException {
+    var file = lockFile(state);
     try {
       var channel =
           FileChannel.open(
               file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      if (!holds(channel)) {
+      if (!tryLock(channel)) {
         channel.close();
         throw new StateException(
             "%s is in use by process %s; stop that process, or use another state directory"
@@ -61,9 +61,9 @@ final class StateLock implements AutoCloseable {
     }
   }
 
-  private static boolean holds(FileChannel channel) throws IOException {
+  private static boolean tryLock(FileChannel channel) throws IOException {
     try {
-      return channel.tryLock(RIGHT, 1, false) != null;
+      return channel.tryLock(OWNER_BYTE, 1, false) != null;
     } catch (OverlappingFileLockException e) {
       return false; // another part of this process has it
     }
@@ -71,9 +71,9 @@ final class StateLock implements AutoCloseable {
 
   /// Waits only for probes in progress.
   private static void publish(FileChannel channel) throws IOException {
-    for (var isShown = false; !isShown; ) {
+    for (var isPublished = false; !isPublished; ) {
       try {
-        isShown = channel.lock(SHOWN, 1, false).isValid();
+        isPublished = channel.lock(PROBE_BYTE, 1, false).isValid();
       } catch (OverlappingFileLockException e) {
         Thread.onSpinWait(); // another thread of this process is probing
       }
@@ -82,7 +82,7 @@ final class StateLock implements AutoCloseable {
 
   /// The pid of the process that owns the state file at `state`, if any.
   static OptionalLong holder(Path state) throws IOException {
-    var file = lockOf(state);
+    var file = lockFile(state);
     if (Files.notExists(file)) {
       return OptionalLong.empty();
     }
@@ -98,14 +98,14 @@ final class StateLock implements AutoCloseable {
   }
 
   private static boolean isFree(FileChannel channel) throws IOException {
-    try (var lock = channel.tryLock(SHOWN, 1, true)) {
+    try (var lock = channel.tryLock(PROBE_BYTE, 1, true)) {
       return lock != null;
     } catch (OverlappingFileLockException e) {
       return false; // held by this process
     }
   }
 
-  private static Path lockOf(Path state) {
+  private static Path lockFile(Path state) {
     return state.resolveSibling(state.getFileName() + ".lock");
   }
 

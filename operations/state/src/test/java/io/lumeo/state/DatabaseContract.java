@@ -20,11 +20,11 @@ abstract class DatabaseContract {
 
   @BeforeEach
   void choose() {
-    place = newPlace();
+    place = newLocation();
   }
 
   /// Returns an empty location.
-  abstract StateLocation newPlace();
+  abstract StateLocation newLocation();
 
   static List<String> texts(Handle handle) {
     return handle.select("SELECT text FROM note ORDER BY id").mapTo(String.class).list();
@@ -32,26 +32,26 @@ abstract class DatabaseContract {
 
   @Test
   void aComponentIsKnownOnceItHasTables() throws StateException {
-    assertThat(Database.isThere(place)).isFalse();
-    try (var database = Database.open(place)) {
-      assertThat(database.knows("one")).isFalse();
+    assertThat(StateDatabase.exists(place)).isFalse();
+    try (var database = StateDatabase.open(place)) {
+      assertThat(database.hasComponent("one")).isFalse();
       database.migrate("one", List.of("CREATE TABLE one (a INTEGER)"));
-      assertThat(database.knows("one")).isTrue();
-      assertThat(database.knows("other")).isFalse();
+      assertThat(database.hasComponent("one")).isTrue();
+      assertThat(database.hasComponent("other")).isFalse();
     }
-    assertThat(Database.isThere(place)).isTrue();
-    try (var database = Database.openToRead(place)) {
-      assertThat(database.knows("one")).isTrue();
+    assertThat(StateDatabase.exists(place)).isTrue();
+    try (var database = StateDatabase.openReadOnly(place)) {
+      assertThat(database.hasComponent("one")).isTrue();
     }
   }
 
   @Test
-  void whatIsWrittenIsThereAfterReopening() throws IOException {
-    try (var database = Database.open(place)) {
+  void writesSurviveReopening() throws IOException {
+    try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE));
       database.write(handle -> handle.execute("INSERT INTO note VALUES (1, 'kept')"));
     }
-    try (var database = Database.open(place)) {
+    try (var database = StateDatabase.open(place)) {
       assertThat(database.<List<String>>read(DatabaseContract::texts)).containsExactly("kept");
       assertThat(database).hasToString(place.toString());
     }
@@ -59,7 +59,7 @@ abstract class DatabaseContract {
 
   @Test
   void aFailedChangeLeavesNothing() throws IOException {
-    try (var database = Database.open(place)) {
+    try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE));
       assertThatThrownBy(() ->
               database.write(handle -> {
@@ -79,7 +79,7 @@ abstract class DatabaseContract {
   @Test
   void eachScriptRunsOnce() throws IOException {
     var second = "ALTER TABLE note ADD COLUMN author TEXT; INSERT INTO note VALUES (7, 'x', 'y')";
-    try (var database = Database.open(place)) {
+    try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE));
       database.migrate("notes", List.of(TABLE, second));
       database.migrate("notes", List.of(TABLE, second));
@@ -90,7 +90,7 @@ abstract class DatabaseContract {
 
   @Test
   void theStateOfANewerProgramIsRefused() throws IOException {
-    try (var database = Database.open(place)) {
+    try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE, "DROP TABLE note"));
       assertThatThrownBy(() -> database.migrate("notes", List.of(TABLE)))
           .isInstanceOf(StateException.class)
@@ -99,24 +99,24 @@ abstract class DatabaseContract {
   }
 
   @Test
-  void aSecondWriterIsRefusedAndToldWhoTheFirstIs() throws IOException {
-    assertThat(Database.writerOf(place)).isEmpty();
-    try (var _ = Database.open(place)) {
-      assertThatThrownBy(() -> Database.open(place))
+  void secondWriterIsRejectedWithOwnerPid() throws IOException {
+    assertThat(StateDatabase.ownerPid(place)).isEmpty();
+    try (var _ = StateDatabase.open(place)) {
+      assertThatThrownBy(() -> StateDatabase.open(place))
           .isInstanceOf(StateException.class)
           .hasMessageContaining(place + " is in use by process " + ProcessHandle.current().pid());
-      assertThat(Database.writerOf(place)).hasValue(ProcessHandle.current().pid());
+      assertThat(StateDatabase.ownerPid(place)).hasValue(ProcessHandle.current().pid());
     }
-    assertThat(Database.writerOf(place)).isEmpty();
-    Database.open(place).close();
+    assertThat(StateDatabase.ownerPid(place)).isEmpty();
+    StateDatabase.open(place).close();
   }
 
   /// Without an upfront write lock, SQLite would fail a transaction after a concurrent write, and
   /// PostgreSQL would lose an update.
   @Test
-  void whoWritesBesideTheOneInChargeWaitsForItAndItForThem() throws Exception {
-    try (var inCharge = Database.open(place);
-        var beside = Database.openBeside(place)) {
+  void sharedWritersAndOwnerAreSerialized() throws Exception {
+    try (var inCharge = StateDatabase.open(place);
+        var beside = StateDatabase.openShared(place)) {
       inCharge.migrate("notes", List.of(TABLE));
       var writers =
           List.of(inCharge, beside).stream()
@@ -142,11 +142,11 @@ abstract class DatabaseContract {
   }
 
   @Test
-  void aReaderReadsBesideTheWriterAndCannotWrite() throws IOException {
-    try (var writer = Database.open(place)) {
+  void concurrentReaderCannotWrite() throws IOException {
+    try (var writer = StateDatabase.open(place)) {
       writer.migrate("notes", List.of(TABLE));
       writer.write(handle -> handle.execute("INSERT INTO note VALUES (1, 'seen')"));
-      try (var reader = Database.openToRead(place)) {
+      try (var reader = StateDatabase.openReadOnly(place)) {
         assertThat(reader.<List<String>>read(DatabaseContract::texts)).containsExactly("seen");
         assertThatThrownBy(() -> reader.write(handle -> handle.execute("DELETE FROM note")))
             .hasMessageFindingMatch("read-?only");
@@ -155,22 +155,22 @@ abstract class DatabaseContract {
   }
 
   @Test
-  void aCopyIsPutInPlaceOfWhatIsThere() throws IOException {
+  void restoreReplacesExistingState() throws IOException {
     var copy = directory.resolve("copy.db");
     var aside = directory.resolve("aside.db");
-    try (var database = Database.open(place)) {
+    try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE));
       database.write(handle -> handle.execute("INSERT INTO note VALUES (3, 'then')"));
       database.copyTo(copy);
       database.write(handle -> handle.execute("UPDATE note SET text = 'now'"));
-      assertThatThrownBy(() -> Database.restore(place, copy, aside))
+      assertThatThrownBy(() -> StateDatabase.restore(place, copy, aside))
           .isInstanceOf(StateException.class)
           .hasMessageContaining("is in use by process");
     }
-    assertThat(Database.restore(place, copy, aside)).isTrue();
+    assertThat(StateDatabase.restore(place, copy, aside)).isTrue();
     assertThat(copy).doesNotExist();
-    try (var database = Database.open(place);
-        var before = Database.openToRead(aside)) {
+    try (var database = StateDatabase.open(place);
+        var before = StateDatabase.openReadOnly(aside)) {
       assertThat(database.<List<String>>read(DatabaseContract::texts)).containsExactly("then");
       assertThat(before.<List<String>>read(DatabaseContract::texts)).containsExactly("now");
       database.migrate("notes", List.of(TABLE));

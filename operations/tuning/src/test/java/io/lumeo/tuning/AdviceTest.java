@@ -33,7 +33,7 @@ class AdviceTest {
         result(
             "chunk-size",
             Map.of("chunk", chunk, "workload", "first-write-random"),
-            Map.of("write_iops", first, "space_ratio", Words.chunkBytes(chunk) / 4096.0)));
+            Map.of("write_iops", first, "space_ratio", TuningFormat.parseChunk(chunk) / 4096.0)));
     results.add(
         result(
             "chunk-size",
@@ -47,8 +47,8 @@ class AdviceTest {
     chunk(results, "1m", 200, 2400, 99e6);
     chunk(results, "64k", 950, 2500, 50e6);
     chunk(results, "256k", 1000, 2450, 100e6);
-    var advice = ChunkSizeAdvice.of(results);
-    assertThat(advice).extracting(Recommendation::choice).containsExactly("64k", "64k", "1m");
+    var advice = ChunkSizeAdvisor.recommend(results);
+    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("64k", "64k", "1m");
     assertThat(advice.getFirst().use()).contains("databases");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
@@ -66,16 +66,16 @@ class AdviceTest {
     var results = new ArrayList<TuningResult>();
     chunk(results, "64k", 100, 100, 100);
     chunk(results, "512k", 1000, 1000, 10);
-    var advice = ChunkSizeAdvice.of(results);
-    assertThat(advice).extracting(Recommendation::choice).containsExactly("512k", "512k", "64k");
+    var advice = ChunkSizeAdvisor.recommend(results);
+    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("512k", "512k", "64k");
     assertThat(advice.getFirst().reasons()).contains("512k is the fastest");
   }
 
   @Test
   void nothingIsRecommendedFromNothing() {
-    assertThat(ChunkSizeAdvice.of(List.of())).isEmpty();
-    assertThat(SnapshotCostAdvice.of(List.of())).isEmpty();
-    assertThat(LayoutAdvice.of(List.of())).isEmpty();
+    assertThat(ChunkSizeAdvisor.recommend(List.of())).isEmpty();
+    assertThat(SnapshotCostAdvisor.recommend(List.of())).isEmpty();
+    assertThat(VolumeLayoutAdvisor.of(List.of())).isEmpty();
   }
 
   // --- snapshots
@@ -106,8 +106,8 @@ class AdviceTest {
     writes(results, "thin", 0, 900, 900);
     writes(results, "thin", 1, 450, 900);
     writes(results, "thin", 2, 450, 900);
-    var advice = SnapshotCostAdvice.of(results);
-    assertThat(advice).extracting(Recommendation::choice).containsExactly("thin", "thin");
+    var advice = SnapshotCostAdvisor.recommend(results);
+    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("thin", "thin");
     assertThat(advice.getFirst().reasons())
         .contains(
             "with 1 classic snapshot, random first writes run at 0.25× the baseline rate,"
@@ -124,17 +124,17 @@ class AdviceTest {
     writes(results, "classic", 1, 800, 900);
     writes(results, "thin", 0, 1000, 900);
     writes(results, "thin", 1, 400, 900);
-    assertThat(SnapshotCostAdvice.of(results))
-        .extracting(Recommendation::choice)
+    assertThat(SnapshotCostAdvisor.recommend(results))
+        .extracting(TuningRecommendation::choice)
         .containsExactly("classic");
   }
 
   @Test
-  void ofOneKindAloneNothingIsSaid() {
+  void singleKindGivesNoRecommendation() {
     var results = new ArrayList<TuningResult>();
     writes(results, "thin", 0, 1000, 900);
     writes(results, "thin", 1, 400, 900);
-    assertThat(SnapshotCostAdvice.of(results)).isEmpty();
+    assertThat(SnapshotCostAdvisor.recommend(results)).isEmpty();
   }
 
   // --- layouts
@@ -159,11 +159,11 @@ class AdviceTest {
     layout(results, "striped", 2050, 1030);
     layout(results, "linear", 1000, 1000);
     layout(results, "thin", 900, 800);
-    var advice = LayoutAdvice.of(results);
+    var advice = VolumeLayoutAdvisor.of(results);
     assertThat(advice)
-        .extracting(Recommendation::use)
+        .extracting(TuningRecommendation::use)
         .containsExactly("random reads", "random writes");
-    assertThat(advice).extracting(Recommendation::choice).containsExactly("striped", "linear");
+    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("striped", "linear");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
             "beside linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",
@@ -172,14 +172,14 @@ class AdviceTest {
   }
 
   @Test
-  void figuresAreReadAsPeopleReadThem() {
+  void formatsNumbers() {
     assertThat(approximateBytes(1536)).isEqualTo("1.5 KiB");
     assertThat(approximateBytes(64L << 10)).isEqualTo("64 KiB");
-    assertThat(Words.chunk(64 << 10)).isEqualTo("64k");
-    assertThat(Words.chunk(1 << 20)).isEqualTo("1m");
-    assertThat(Words.chunkBytes("1m")).isEqualTo(1 << 20);
-    assertThat(Words.chunkBytes("192k")).isEqualTo(192 << 10);
-    assertThat(StudyRun.median(new double[] {3, 1, 2})).isEqualTo(2);
-    assertThat(StudyRun.median(new double[] {4, 1, 2, 3})).isEqualTo(2.5);
+    assertThat(TuningFormat.chunk(64 << 10)).isEqualTo("64k");
+    assertThat(TuningFormat.chunk(1 << 20)).isEqualTo("1m");
+    assertThat(TuningFormat.parseChunk("1m")).isEqualTo(1 << 20);
+    assertThat(TuningFormat.parseChunk("192k")).isEqualTo(192 << 10);
+    assertThat(TuningBenchmarkRun.median(new double[] {3, 1, 2})).isEqualTo(2);
+    assertThat(TuningBenchmarkRun.median(new double[] {4, 1, 2, 3})).isEqualTo(2.5);
   }
 }

@@ -59,56 +59,56 @@ final class ScratchHost implements ScriptedCommands.Script {
 
   @Override
   public CommandResult run(HostCommand command) {
-    var words = command.arguments();
+    var tokens = command.arguments();
     return switch (command.program()) {
-      case "lvm" -> lvm(words.get(1), words.subList(4, words.size()));
-      case "fio" -> fio(words);
+      case "lvm" -> lvm(tokens.get(1), tokens.subList(4, tokens.size()));
+      case "fio" -> fio(tokens);
       case "dmsetup" -> success("0 131072 thin-pool 2 11/1024 512/1040 - rw no_discard_passdown\n");
-      case "test" -> words.get(2).startsWith("/dev/sd") ? success("") : failure(1, "");
+      case "test" -> tokens.get(2).startsWith("/dev/sd") ? success("") : failure(1, "");
       case "blkid" ->
-          signatures.containsKey(words.getLast())
-              ? success("DEVNAME=x\nTYPE=" + signatures.get(words.getLast()) + "\n")
+          signatures.containsKey(tokens.getLast())
+              ? success("DEVNAME=x\nTYPE=" + signatures.get(tokens.getLast()) + "\n")
               : failure(2, "");
       default -> throw new AssertionError("nobody runs " + command);
     };
   }
 
-  private CommandResult fio(List<String> words) {
-    if (words.getLast().equals("--version")) {
+  private CommandResult fio(List<String> tokens) {
+    if (tokens.getLast().equals("--version")) {
       return fioVersion.isEmpty() ? failure(127, "fio: not found") : success(fioVersion);
     }
-    fioDevices.add(words.get(2).substring("--filename=".length()));
+    fioDevices.add(tokens.get(2).substring("--filename=".length()));
     return success(
-        FioReportTest.recorded(
-            words.contains("--rw=randread") || words.contains("--rw=read")
+        FioOutputParserTest.recorded(
+            tokens.contains("--rw=randread") || tokens.contains("--rw=read")
                 ? "fio-3.33-randread.json"
                 : "fio-3.33-randwrite.json"));
   }
 
   // --- LVM
 
-  private CommandResult lvm(String verb, List<String> words) {
+  private CommandResult lvm(String verb, List<String> tokens) {
     return switch (verb) {
-      case "lvs" -> lvs(after(words, "--select"));
-      case "vgs" -> vgs(words);
-      case "pvs" -> success(devicesOf(after(words, "--select").substring("vg_name=".length())));
-      case "vgcreate" -> vgcreate(words);
-      case "lvcreate" -> lvcreate(words);
-      case "lvconvert" -> lvconvert(words);
-      case "lvchange" -> tagged(words.getLast());
-      case "lvremove" -> lvremove(after(words, "--select"));
-      case "vgremove" -> vgremove(after(words, "--select"));
+      case "lvs" -> lvs(after(tokens, "--select"));
+      case "vgs" -> vgs(tokens);
+      case "pvs" -> success(devicesOf(after(tokens, "--select").substring("vg_name=".length())));
+      case "vgcreate" -> vgcreate(tokens);
+      case "lvcreate" -> lvcreate(tokens);
+      case "lvconvert" -> lvconvert(tokens);
+      case "lvchange" -> tagged(tokens.getLast());
+      case "lvremove" -> lvremove(after(tokens, "--select"));
+      case "vgremove" -> vgremove(after(tokens, "--select"));
       case "pvremove" -> {
-        physical.remove(words.getLast());
+        physical.remove(tokens.getLast());
         yield success("");
       }
       default -> throw new AssertionError("nobody runs lvm " + verb);
     };
   }
 
-  private static String after(List<String> words, String option) {
-    int at = words.indexOf(option);
-    return at < 0 ? "" : words.get(at + 1);
+  private static String after(List<String> tokens, String option) {
+    int at = tokens.indexOf(option);
+    return at < 0 ? "" : tokens.get(at + 1);
   }
 
   private CommandResult lvs(String select) {
@@ -127,13 +127,13 @@ final class ScratchHost implements ScriptedCommands.Script {
             .collect(Collectors.joining()));
   }
 
-  private CommandResult vgs(List<String> words) {
-    if (words.contains("vg_size,vg_free")) {
-      return groups.values().stream().anyMatch(group -> group.name().equals(words.getLast()))
+  private CommandResult vgs(List<String> tokens) {
+    if (tokens.contains("vg_size,vg_free")) {
+      return groups.values().stream().anyMatch(group -> group.name().equals(tokens.getLast()))
           ? success("  107374182400\t" + vgFree + "\n")
-          : failure(5, "Volume group \"%s\" not found".formatted(words.getLast()));
+          : failure(5, "Volume group \"%s\" not found".formatted(tokens.getLast()));
     }
-    if (words.contains("vg_free")) {
+    if (tokens.contains("vg_free")) {
       return success("  " + vgFree + "\n");
     }
     return success(
@@ -151,45 +151,45 @@ final class ScratchHost implements ScriptedCommands.Script {
         .collect(Collectors.joining());
   }
 
-  private CommandResult vgcreate(List<String> words) {
-    var name = words.get(3);
-    var devices = words.subList(4, words.size());
+  private CommandResult vgcreate(List<String> tokens) {
+    var name = tokens.get(3);
+    var devices = tokens.subList(4, tokens.size());
     var uuid = "g-" + name.replace('_', '-');
-    groups.put(uuid, new Group(uuid, name, devices, words.contains(Leftover.TAG)));
+    groups.put(uuid, new Group(uuid, name, devices, tokens.contains(ScratchResource.TAG)));
     physical.addAll(devices);
     return success("");
   }
 
-  private CommandResult lvcreate(List<String> words) {
+  private CommandResult lvcreate(List<String> tokens) {
     created++;
     var uuid = "v" + created;
-    var type = after(words, "--type");
-    boolean snapshot = words.contains("-s");
-    var origin = snapshot ? find(words.getLast()) : null;
+    var type = after(tokens, "--type");
+    boolean snapshot = tokens.contains("-s");
+    var origin = snapshot ? find(tokens.getLast()) : null;
     var group =
         snapshot
-            ? words.getLast().replaceFirst("/.*", "")
-            : words.stream()
+            ? tokens.getLast().replaceFirst("/.*", "")
+            : tokens.stream()
                 .filter(word -> groups.containsKey("g-" + word.replace('_', '-')))
                 .reduce((_, last) -> last)
-                .orElseThrow(() -> new AssertionError("no group in " + words));
+                .orElseThrow(() -> new AssertionError("no group in " + tokens));
     var layout =
         type.equals("thin-pool")
             ? "thin,pool"
             : type.equals("thin") || (origin != null && origin.layout().startsWith("thin"))
                 ? "thin,sparse"
                 : "linear";
-    var pool = origin == null ? after(words, "--thinpool") : origin.pool();
+    var pool = origin == null ? after(tokens, "--thinpool") : origin.pool();
     volumes.put(
         uuid,
         new Volume(
             uuid,
             group,
-            after(words, "-n"),
+            after(tokens, "-n"),
             layout,
             snapshot ? "public,snapshot" : "public",
             pool,
-            words.contains(Leftover.TAG)));
+            tokens.contains(ScratchResource.TAG)));
     return success("");
   }
 
@@ -201,9 +201,9 @@ final class ScratchHost implements ScriptedCommands.Script {
   }
 
   /// The pool takes the name of its data and bears no tag.
-  private CommandResult lvconvert(List<String> words) {
-    var data = find(words.getLast());
-    var metadata = find(after(words, "--poolmetadata"));
+  private CommandResult lvconvert(List<String> tokens) {
+    var data = find(tokens.getLast());
+    var metadata = find(after(tokens, "--poolmetadata"));
     volumes.remove(metadata.uuid());
     volumes.put(
         data.uuid(),
@@ -220,7 +220,7 @@ final class ScratchHost implements ScriptedCommands.Script {
 
   private static String uuidIn(String select) {
     var found = UUID.matcher(select);
-    if (!found.find() || !select.contains(Leftover.TAG)) {
+    if (!found.find() || !select.contains(ScratchResource.TAG)) {
       throw new AssertionError("what is removed is named by uuid and tag, not by " + select);
     }
     return found.group(1) == null ? found.group(2) : found.group(1);

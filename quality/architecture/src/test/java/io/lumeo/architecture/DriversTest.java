@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
-      "lvm\\..*|pools\\..*|service.client.DirectoryPool|service.local.ConfiguredHosts";
+      "lvm\\..*|pools\\..*|service.client.DirectoryPoolSystem|service.local.HostResolver";
 
   /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =

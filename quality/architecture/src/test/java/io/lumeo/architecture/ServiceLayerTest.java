@@ -30,7 +30,7 @@ class ServiceLayerTest {
   void frontEndsNeverUseThePipelineOrStartARun() {
     assertOnlyServicesCall(
         classes(
-            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|RunNow|Migrator|SnapshotOperations|\\w*Agent|Watch|OnDemandMonitoring|Doctor|Tuner"));
+            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|ManualPolicyRun|Migrator|SnapshotOperations|\\w*Agent|Watch|OnDemandMonitoring|Doctor|Tuner"));
   }
 
   @Test
@@ -44,7 +44,7 @@ class ServiceLayerTest {
   void frontEndsNeverOpenASystem() {
     assertOnlyServicesCall(
         classes(
-                "SystemLocator|LocatedSystem|ConfiguredHosts|HostSetup|ServerClient|Workspace|(Local|Service)Context")
+                "SystemLocator|LocatedSystem|HostResolver|ManagedHost|PoolServerClient|Workspace|(Local|Service)Context")
             .and(call -> !call.getName().equals("<init>")));
   }
 

@@ -3,16 +3,16 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Alerting;
-import io.lumeo.alerts.Rule;
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.AlertEngine;
+import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
 import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.Delivery;
+import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.alerts.channel.ProgramRunner;
-import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.state.Database;
+import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,43 +32,43 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertmanagerTakesOurAlertsIT {
 
   @TempDir Path directory;
-  private final List<Delivery> log = new ArrayList<>();
+  private final List<DeliveryAttempt> log = new ArrayList<>();
 
   @Test
   void anAlertStandsThereUntilItIsOver() throws IOException {
     try (var alertmanager = start();
-        var database = Database.open(directory.resolve("state.db"))) {
+        var database = StateDatabase.open(directory.resolve("state.db"))) {
       var channel =
           new AlertmanagerChannel(
               "am", alertmanager.address(), Optional.empty(), Duration.ofSeconds(20), 0);
       var context =
           new ChannelContext(
-              new Secrets(_ -> Optional.empty())::read,
-              (_, _, _) -> new ProgramRunner.Ending(0, ""),
+              new SecretReader(_ -> Optional.empty())::read,
+              (_, _, _) -> new ProgramRunner.ExitResult(0, ""),
               InstantSource.system());
       var alerting =
-          new Alerting(
+          new AlertEngine(
               database,
-              new Alerting.Setup(settings(), List.of(channel), Map.of()),
+              new AlertEngine.Config(settings(), List.of(channel), Map.of()),
               context,
               log::add);
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.75)), _ -> Optional.empty());
+      alerting.evaluate(List.of(up(), snapshot("quote\" and ünicode", 0.75)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       assertThat(alertmanager.await("/api/v2/alerts", body -> body.contains("SnapshotFull")))
           .contains("\"severity\":\"warning\"", "\"lv\":\"quote\\\" and ünicode\"", "next_steps");
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.95)), _ -> Optional.empty());
+      alerting.evaluate(List.of(up(), snapshot("quote\" and ünicode", 0.95)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       alertmanager.await("/api/v2/alerts", body -> body.contains("\"severity\":\"critical\""));
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.1)), _ -> Optional.empty());
+      alerting.evaluate(List.of(up(), snapshot("quote\" and ünicode", 0.1)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       alertmanager.await("/api/v2/alerts", body -> !body.contains("\"severity\":\"critical\""));
       assertThat(log)
           .isNotEmpty()
-          .allMatch(delivery -> delivery.result() == Delivery.Result.DELIVERED);
-      assertThat(channel.test(context).result()).isEqualTo(Delivery.Result.DELIVERED);
+          .allMatch(delivery -> delivery.result() == DeliveryAttempt.Result.DELIVERED);
+      assertThat(channel.test(context).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
     }
   }
 
@@ -89,12 +89,12 @@ class AlertmanagerTakesOurAlertsIT {
   /// An end is believed at once: nobody waits here.
   private static AlertSettings settings() {
     var rule =
-        Rules.defaults().stream()
+        BuiltInAlertRules.defaults().stream()
             .filter(one -> one.name().equals("SnapshotFull"))
             .findFirst()
             .orElseThrow();
     var quick =
-        new Rule(
+        new AlertRule(
             rule.code(),
             rule.measure(),
             rule.direction(),
@@ -113,12 +113,12 @@ class AlertmanagerTakesOurAlertsIT {
         Duration.ZERO);
   }
 
-  private static Observation up() {
-    return Observation.of("lumeo_host_up", Map.of("host", "db1"), 1);
+  private static MetricSample up() {
+    return MetricSample.of("lumeo_host_up", Map.of("host", "db1"), 1);
   }
 
-  private static Observation snapshot(String name, double ratio) {
-    return Observation.of(
+  private static MetricSample snapshot(String name, double ratio) {
+    return MetricSample.of(
         "lumeo_snapshot_cow_used_ratio",
         Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", name),
         ratio);

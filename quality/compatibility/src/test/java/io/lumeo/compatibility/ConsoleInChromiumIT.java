@@ -2,12 +2,12 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.server.WholeCommand;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.OpenIdProvider;
@@ -133,16 +133,16 @@ class ConsoleInChromiumIT {
     var shown = WholeCommand.run("pool", "show", "--output", "json", "--dir", directory);
     var uuid = UUID.matcher(shown.expectSuccess().stdout());
     assertThat(uuid.find()).as("%s", shown).isTrue();
-    var key = new SeriesKey("local", uuid.group(1), Measure.DATA_USED);
+    var key = new SeriesKey("local", uuid.group(1), SeriesMetric.DATA_USED);
     var now = Instant.now();
     try (var database =
-        Database.open(Files.createDirectories(directory.resolve("state")).resolve("state.db"))) {
-      var samples = Samples.open(database);
+        StateDatabase.open(Files.createDirectories(directory.resolve("state")).resolve("state.db"))) {
+      var samples = TimeSeriesStore.open(database);
       samples.addAll(
           IntStream.rangeClosed(1, HOURS)
               .mapToObj(hours -> HOURS + 1 - hours)
               .map(hours ->
-                  new Poll(
+                  new MetricsPoll(
                       now.minus(Duration.ofHours(hours)),
                       Map.of(key, (645 - hours / 3.0 + 20 * Math.sin(hours / 40.0)) * (1 << 20))))
               .toList());

@@ -8,9 +8,9 @@ import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.policies.Retention;
+import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -175,8 +175,8 @@ final class DriverContract {
 
   private String snapshot() throws Exception {
     var name = newName();
-    var run = new RunKey(KEEP_TWO.id(), Instant.EPOCH.plusSeconds(names));
-    var tags = SnapshotTags.createdAs(SnapshotTags.of(run, volume, new TreeSet<>()), name, true);
+    var run = new PolicyRunKey(KEEP_TWO.id(), Instant.EPOCH.plusSeconds(names));
+    var tags = SnapshotTags.withCreationTags(SnapshotTags.of(run, volume, new TreeSet<>()), name, true);
     apply(source.system(), new Change.CreateSnapshot(volume, name, null, false, true, tags));
     return remember(name);
   }
@@ -253,7 +253,7 @@ final class DriverContract {
             .toList();
     // The host's clock may be a little ahead of ours.
     for (var verdict :
-        Retention.plan(facts, KEEP_TWO, Instant.now().plus(Duration.ofHours(1))).verdicts()) {
+        RetentionPlanner.plan(facts, KEEP_TWO, Instant.now().plus(Duration.ofHours(1))).verdicts()) {
       if (!verdict.keep()) {
         var uuid = verdict.snapshot().uuid();
         assertThat(notOfPolicy).doesNotContain(uuid);

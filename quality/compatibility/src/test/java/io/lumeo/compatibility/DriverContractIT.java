@@ -9,8 +9,8 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.pools.ExportController;
-import io.lumeo.service.client.DirectoryPool;
-import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.testing.InMemory;
@@ -59,7 +59,7 @@ class DriverContractIT {
     try (var _ = LumeoUp.in(served);
         var other = newPool("other", 64 << 10)) {
       var system =
-          new DirectoryPool(
+          new DirectoryPoolSystem(
               "served",
               served,
               VolumeInspector.NONE,
@@ -67,7 +67,7 @@ class DriverContractIT {
               InstantSource.system(),
               new Random());
       var site =
-          new ContractSite.OfDevices(system, ServerClient.find(served).orElseThrow()::open, true);
+          new ContractSite.OfDevices(system, PoolServerClient.find(served).orElseThrow()::open, true);
       runBothWays(site, site("other", other), random, 1);
     }
   }

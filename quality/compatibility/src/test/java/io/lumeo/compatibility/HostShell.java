@@ -2,14 +2,14 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.rig.KernelRig;
@@ -34,7 +34,7 @@ public final class HostShell {
   private final KernelRig rig;
   private final Path directory;
   private final TimeSource time;
-  private final Monitoring.Factory monitoring;
+  private final MonitoringListener.Factory monitoring;
   private final Map<String, String> variables = new TreeMap<>();
   private CommandRunner commands;
 
@@ -51,7 +51,7 @@ public final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param monitoring watches for the agent
-  public HostShell(KernelRig rig, Path directory, TimeSource time, Monitoring.Factory monitoring) {
+  public HostShell(KernelRig rig, Path directory, TimeSource time, MonitoringListener.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
     this.directory = directory;
@@ -148,7 +148,7 @@ public final class HostShell {
         _ -> Optional.empty(),
         directory.resolve("lumeo.yaml"),
         directory.resolve("state"),
-        new Connections() {
+        new HostConnector() {
           @Override
           public CommandRunner local(boolean sudo) {
             return commands;

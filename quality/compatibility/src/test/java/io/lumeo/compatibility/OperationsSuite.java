@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.Amount;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthDecision.Grow;
-import io.lumeo.policies.GrowthFacts;
+import io.lumeo.policies.GrowthInputs;
 import io.lumeo.policies.GrowthPolicy;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.GrowthTarget;
-import io.lumeo.policies.Retention;
+import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.policies.RunKey;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.policies.PolicyRunKey;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
@@ -190,7 +190,7 @@ public abstract class OperationsSuite {
 
   @Test
   void aSnapshotTellsWhoseItIsAndWhyItWasTaken() throws StorageSystemException {
-    var run = new RunKey("nightly", SCHEDULED);
+    var run = new PolicyRunKey("nightly", SCHEDULED);
     var origin = uuid("busy");
     var name = run.snapshotName("busy");
     snapshot("busy", name, SnapshotTags.of(run, origin, tags("daily")));
@@ -211,11 +211,11 @@ public abstract class OperationsSuite {
   void retentionRemovesWhatItSaysAndNothingThatIsHeld() throws StorageSystemException {
     var origin = uuid("busy");
     for (int hour = 0; hour < 3; hour++) {
-      var run = new RunKey("hourly", SCHEDULED.plus(Duration.ofHours(hour)));
+      var run = new PolicyRunKey("hourly", SCHEDULED.plus(Duration.ofHours(hour)));
       snapshot("busy", run.snapshotName("busy"), SnapshotTags.of(run, origin, tags()));
     }
     snapshot("busy", "by-hand", tags("owner=me"));
-    var held = new RunKey("hourly", SCHEDULED).snapshotName("busy");
+    var held = new PolicyRunKey("hourly", SCHEDULED).snapshotName("busy");
     apply(new Change.SetTags(uuid(held), tags(VolumeTags.hold("audit")), tags()));
 
     var policy =
@@ -231,25 +231,25 @@ public abstract class OperationsSuite {
             100);
     // The host's clock may be a little behind or before ours.
     var now = Instant.now().plus(Duration.ofHours(1));
-    var plan = Retention.plan(snapshotsOf(origin), policy, now);
+    var plan = RetentionPlanner.plan(snapshotsOf(origin), policy, now);
     assertThat(plan.deletions()).hasSizeBetween(1, 2);
     assertThat(names(plan.kept())).contains(held, "by-hand");
     for (var snapshot : plan.deletions()) {
       remove(snapshot.uuid());
     }
     assertThat(names(snapshotsOf(origin))).isEqualTo(names(plan.kept()));
-    assertThat(Retention.plan(snapshotsOf(origin), policy, now).deletions()).isEmpty();
+    assertThat(RetentionPlanner.plan(snapshotsOf(origin), policy, now).deletions()).isEmpty();
   }
 
-  private List<SnapshotFacts> snapshotsOf(String origin) throws StorageSystemException {
+  private List<RetentionCandidate> snapshotsOf(String origin) throws StorageSystemException {
     return inventory().snapshotsOf(origin).stream()
         .map(snapshot -> SnapshotTags.read(snapshot, false, false))
         .toList();
   }
 
-  private static SortedSet<String> names(List<SnapshotFacts> snapshots) {
+  private static SortedSet<String> names(List<RetentionCandidate> snapshots) {
     return snapshots.stream()
-        .map(SnapshotFacts::name)
+        .map(RetentionCandidate::name)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -307,14 +307,14 @@ public abstract class OperationsSuite {
         new GrowthRule(
             GrowthRule.Mode.MANAGED,
             1,
-            new Amount.Bytes(32 * MIB),
+            new SizeOrPercent.Bytes(32 * MIB),
             pool.data().sizeBytes() + 32 * MIB,
             Duration.ZERO,
-            new Amount.Bytes(0),
+            new SizeOrPercent.Bytes(0),
             Duration.ZERO);
-    var room = new GrowthFacts.Room(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
+    var room = new GrowthInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
     var facts =
-        new GrowthFacts(
+        new GrowthInputs(
             GrowthTarget.POOL_DATA,
             pool.name(),
             pool.data().sizeBytes(),
@@ -396,8 +396,8 @@ public abstract class OperationsSuite {
   @Test
   void aRenamedSnapshotOfAPolicyCountsAsModified() throws Exception {
     var tags =
-        SnapshotTags.createdAs(
-            SnapshotTags.of(new RunKey("renaming", SCHEDULED), uuid("quiet"), tags()),
+        SnapshotTags.withCreationTags(
+            SnapshotTags.of(new PolicyRunKey("renaming", SCHEDULED), uuid("quiet"), tags()),
             "given",
             true);
     apply(new Change.CreateSnapshot(uuid("quiet"), "given", null, true, true, tags));

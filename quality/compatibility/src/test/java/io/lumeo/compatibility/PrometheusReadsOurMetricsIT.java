@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.Evaluator;
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricsPage;
-import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolOptions;
@@ -124,9 +124,9 @@ class PrometheusReadsOurMetricsIT {
         var prometheus = start(metrics.port())) {
       var ours = new TreeSet<String>();
       var evaluation =
-          Evaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now());
+          AlertEvaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now());
       evaluation
-          .standing()
+          .firing()
           .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().label()));
       assertThat(ours).hasSizeGreaterThan(5);
       var query =
@@ -166,21 +166,21 @@ class PrometheusReadsOurMetricsIT {
             """
                 .formatted(directory, port, pool));
     var parts =
-        new Agent.Parts(
+        new Agent.Dependencies(
             TimeSource.system(),
             new Random(1),
             (settings, state) ->
-                new HostSetup(
+                new ManagedHost(
                     settings,
-                    new DirectoryPool(
+                    new DirectoryPoolSystem(
                         settings.name(),
                         pool,
                         state.toAbsolutePath(),
                         TimeSource.system(),
                         new Random(2)),
                     LocalCommandRunner.direct()),
-            Watch.factory("test"),
-            new Secrets(_ -> Optional.empty()));
+            AgentMonitoring.factory("test"),
+            new SecretReader(_ -> Optional.empty()));
     try (var agent = Agent.open(configuration, parts);
         var threads = Executors.newSingleThreadExecutor()) {
       var running =
@@ -278,48 +278,48 @@ class PrometheusReadsOurMetricsIT {
   }
 
   /// Everything that is told at once, in trouble.
-  private static List<Observation> trouble() {
+  private static List<MetricSample> trouble() {
     var pool = Map.of("host", "db1", "vg", "vg0", "pool", "p");
     var snapshot = Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "s");
     var group = Map.of("host", "db1", "vg", "vg0");
     return List.of(
-        Observation.of("lumeo_host_up", Map.of("host", "db1"), 1),
-        Observation.of("lumeo_snapshot_cow_used_ratio", snapshot, 0.8),
-        Observation.of("lumeo_snapshot_invalid", snapshot, 1),
-        Observation.of("lumeo_thin_pool_data_used_bytes", pool, 96),
-        Observation.of("lumeo_thin_pool_data_size_bytes", pool, 100),
-        Observation.of("lumeo_thin_pool_metadata_used_bytes", pool, 71),
-        Observation.of("lumeo_thin_pool_metadata_size_bytes", pool, 100),
-        Observation.of("lumeo_thin_pool_state", with(pool, "state", "ro"), 1),
-        Observation.of("lumeo_thin_pool_state", with(pool, "state", "rw"), 0),
-        Observation.of("lumeo_thin_pool_burn_time_to_full_seconds", pool, 600),
-        Observation.of("lumeo_vg_free_bytes", group, 1),
-        Observation.of("lumeo_vg_extension_step_bytes", group, 2),
-        Observation.of("lumeo_vg_missing_pvs", group, 2),
-        Observation.of("lumeo_policy_overdue", Map.of("host", "db1", "policy", "nightly"), 1),
-        Observation.of(
+        MetricSample.of("lumeo_host_up", Map.of("host", "db1"), 1),
+        MetricSample.of("lumeo_snapshot_cow_used_ratio", snapshot, 0.8),
+        MetricSample.of("lumeo_snapshot_invalid", snapshot, 1),
+        MetricSample.of("lumeo_thin_pool_data_used_bytes", pool, 96),
+        MetricSample.of("lumeo_thin_pool_data_size_bytes", pool, 100),
+        MetricSample.of("lumeo_thin_pool_metadata_used_bytes", pool, 71),
+        MetricSample.of("lumeo_thin_pool_metadata_size_bytes", pool, 100),
+        MetricSample.of("lumeo_thin_pool_state", with(pool, "state", "ro"), 1),
+        MetricSample.of("lumeo_thin_pool_state", with(pool, "state", "rw"), 0),
+        MetricSample.of("lumeo_thin_pool_burn_time_to_full_seconds", pool, 600),
+        MetricSample.of("lumeo_vg_free_bytes", group, 1),
+        MetricSample.of("lumeo_vg_extension_step_bytes", group, 2),
+        MetricSample.of("lumeo_vg_missing_pvs", group, 2),
+        MetricSample.of("lumeo_policy_overdue", Map.of("host", "db1", "policy", "nightly"), 1),
+        MetricSample.of(
             "lumeo_verify_last_success_timestamp_seconds",
             Map.of("host", "db1", "policy", "nightly"),
             (double) Instant.now().minusSeconds(9 * 86_400).getEpochSecond()));
   }
 
   /// One series of every metric there is.
-  private static List<Observation> everything() {
-    var all = new ArrayList<Observation>();
+  private static List<MetricSample> everything() {
+    var all = new ArrayList<MetricSample>();
     for (var family : Metric.values()) {
       var labels = new HashMap<String, String>();
       family.labels().forEach(label -> labels.put(label, "x \"y\" ü"));
       labels.replace("scope", "no_snapshots");
       switch (family.type()) {
-        case GAUGE, COUNTER, INFO -> all.add(Observation.of(family.id(), labels, 1));
+        case GAUGE, COUNTER, INFO -> all.add(MetricSample.of(family.id(), labels, 1));
         case SUMMARY ->
             List.of("0.1", "0.5", "0.9")
                 .forEach(quantile ->
-                    all.add(Observation.of(family.id(), with(labels, "quantile", quantile), 1)));
+                    all.add(MetricSample.of(family.id(), with(labels, "quantile", quantile), 1)));
         case HISTOGRAM ->
             List.of("1", "+Inf")
                 .forEach(bound ->
-                    all.add(Observation.of(family.id() + "_bucket", with(labels, "le", bound), 1)));
+                    all.add(MetricSample.of(family.id() + "_bucket", with(labels, "le", bound), 1)));
       }
     }
     return all;

@@ -12,7 +12,7 @@ import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
@@ -189,7 +189,7 @@ class SnapshotCopiesIT {
     var directory = Files.createDirectory(dir.resolve("own"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
-    var access = DirectoryPool.files(directory);
+    var access = DirectoryPoolSystem.files(directory);
     var own =
         new PoolStorageSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
     var pool = own.basicInventory().pools().getFirst().uuid();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
@@ -134,9 +134,9 @@ final class SnapshotNameContract {
   }
 
   private static Change snapshot(String volume, String name) {
-    var tags = SnapshotTags.of(new RunKey("daily", Instant.EPOCH), volume, new TreeSet<>());
+    var tags = SnapshotTags.of(new PolicyRunKey("daily", Instant.EPOCH), volume, new TreeSet<>());
     return new Change.CreateSnapshot(
-        volume, name, null, false, true, SnapshotTags.createdAs(tags, name, true));
+        volume, name, null, false, true, SnapshotTags.withCreationTags(tags, name, true));
   }
 
   private VolumeNameResolver names() throws StorageSystemException {

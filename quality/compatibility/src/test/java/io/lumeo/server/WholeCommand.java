@@ -31,8 +31,8 @@ public final class WholeCommand {
         new ProcessEnvironment(
             name ->
                 Optional.ofNullable(variables.get(name)).or(() -> real.environment().apply(name)),
-            real.usualConfiguration(),
-            real.usualState(),
+            real.defaultConfiguration(),
+            real.defaultState(),
             real.connections(),
             real.time(),
             real.random());

@@ -27,7 +27,7 @@ public final class AccessKeyCommands {
           Column.text("NAME", AccessKeyView::name),
           Column.text("ID", AccessKeyView::id),
           Column.text("ROLE", key -> JsonRecordMapper.enumName(key.role())),
-          Column.text("FOR", key -> AccessKeyService.reach(key.prefixes())),
+          Column.text("FOR", key -> AccessKeyService.describePrefixes(key.prefixes())),
           Column.text("CREATED", AccessKeyView::createdAt),
           Column.text("EXPIRES", AccessKeyView::expiresAt),
           Column.text("SUSPENDED", key -> key.suspended() ? "yes" : "no"));

@@ -4,8 +4,8 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.service.cluster.FileDescriptions;
-import io.lumeo.service.cluster.FileService;
+import io.lumeo.service.cluster.FileInfoFormatter;
+import io.lumeo.service.cluster.ClusterFileService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -111,7 +111,7 @@ public final class ClientCommands {
       return;
     }
     var file = files(options, yes).download(name, target);
-    session.printer(options).done("downloaded " + FileDescriptions.of(file), file);
+    session.printer(options).done("downloaded " + FileInfoFormatter.of(file), file);
   }
 
   @Command(name = "list", description = "List files and directories by path prefix.")
@@ -266,12 +266,12 @@ public final class ClientCommands {
     }
   }
 
-  private FileService files(ClusterOptions options, boolean yes)
+  private ClusterFileService files(ClusterOptions options, boolean yes)
       throws StorageSystemException, IOException {
-    return new FileService(options.cluster(session, yes));
+    return new ClusterFileService(options.cluster(session, yes));
   }
 
-  private void print(ClusterOptions options, FileService.Outcome outcome) {
-    session.printer(options).done(outcome.sentence(), outcome.result());
+  private void print(ClusterOptions options, ClusterFileService.FileChangeResult outcome) {
+    session.printer(options).done(outcome.message(), outcome.result());
   }
 }

@@ -7,7 +7,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.storage.StorageSystemException;
@@ -148,7 +148,7 @@ public final class ClusterCommands {
           Duration validFor)
       throws StorageSystemException, IOException {
     var cluster = cluster(options);
-    var token = cluster.newToken(PeerIdentity.Role.valueOf(role.name()), validFor);
+    var token = cluster.createJoinToken(PeerIdentity.Role.valueOf(role.name()), validFor);
     printer(options).done(token, new Token(token, role, validFor.toSeconds()));
   }
 
@@ -463,7 +463,7 @@ public final class ClusterCommands {
           boolean yes)
       throws StorageSystemException, IOException {
     var context = session.context(options.selector(), options.output(), dryRun, yes);
-    var cluster = new ClusterRecoveryService(ChosenCluster.of(context, options.credentials));
+    var cluster = new ClusterRecoveryService(SelectedCluster.of(context, options.credentials));
     var result = cluster.recoverFiles(directory, inPlace);
     var printer = printer(options);
     printer.document(result, () -> RecoveryText.print(result, dryRun, printer));

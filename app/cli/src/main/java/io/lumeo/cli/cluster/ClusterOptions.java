@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -27,7 +27,7 @@ class ClusterOptions extends HostOptions {
   /// @param words the unquoted arguments after `lumeo`
   String command(String... words) {
     var all = new ArrayList<>(List.of(words));
-    all.addAll(selector().hostWords(""));
+    all.addAll(selector().hostArguments(""));
     selector()
         .directory()
         .ifPresent(directory -> all.addAll(List.of("--dir", directory.toString())));
@@ -37,12 +37,12 @@ class ClusterOptions extends HostOptions {
     return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 
-  ChosenCluster cluster(CliSession session, boolean yes) throws StorageSystemException, IOException {
-    return ChosenCluster.of(session.context(this, yes), credentials);
+  SelectedCluster cluster(CliSession session, boolean yes) throws StorageSystemException, IOException {
+    return SelectedCluster.of(session.context(this, yes), credentials);
   }
 
-  ChosenCluster cluster(CliSession session, boolean yes, StorageAddress address)
+  SelectedCluster cluster(CliSession session, boolean yes, StorageAddress address)
       throws StorageSystemException, IOException {
-    return ChosenCluster.of(session.context(this, yes), credentials, address);
+    return SelectedCluster.of(session.context(this, yes), credentials, address);
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.service.cluster.FileListing;
+import io.lumeo.service.cluster.FileListRequest;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,7 +35,7 @@ final class FileListOptions extends ClusterOptions {
       description = "Stop at the next path after N rows (default: 100000).")
   int limit = 100_000;
 
-  FileListing listing() {
-    return new FileListing(prefix, after, limit, recursive, versions, trash, uploads);
+  FileListRequest listing() {
+    return new FileListRequest(prefix, after, limit, recursive, versions, trash, uploads);
   }
 }

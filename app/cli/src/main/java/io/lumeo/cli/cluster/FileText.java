@@ -7,19 +7,19 @@ import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.cluster.FileDescriptions;
-import io.lumeo.service.cluster.FileListing.Row;
-import io.lumeo.service.cluster.FileService.Status;
-import io.lumeo.service.cluster.FileService.Verified;
+import io.lumeo.service.cluster.FileInfoFormatter;
+import io.lumeo.service.cluster.FileListRequest.FileListRow;
+import io.lumeo.service.cluster.ClusterFileService.FileStoreStatus;
+import io.lumeo.service.cluster.ClusterFileService.FileVerificationResult;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /// Formats the output of `lumeo client`.
 final class FileText {
 
-  static final List<Column<Row>> ROWS =
+  static final List<Column<FileListRow>> ROWS =
       List.of(
-          Column.number("ID", Row::id),
+          Column.number("ID", FileListRow::id),
           Column.text("KIND", row -> JsonRecordMapper.enumName(row.kind())),
           Column.number(
               "SIZE", row -> row.sizeBytes() == null ? null : Size.human(row.sizeBytes())),
@@ -29,17 +29,17 @@ final class FileText {
                   row.modifiedAt() == null
                       ? null
                       : row.modifiedAt().truncatedTo(ChronoUnit.SECONDS)),
-          Column.text("PATH", Row::path),
-          Column.text("ETAG", Row::etag).ifWide(),
-          Column.<Row>text("METADATA", row -> row.metadata().isEmpty() ? null : row.metadata())
+          Column.text("PATH", FileListRow::path),
+          Column.text("ETAG", FileListRow::etag).ifWide(),
+          Column.<FileListRow>text("METADATA", row -> row.metadata().isEmpty() ? null : row.metadata())
               .ifWide());
 
   static final List<Column<DirectoryRule>> RULES =
       List.of(
           Column.text("DIRECTORY", rule -> "/" + rule.prefix()),
-          Column.text("VERSIONS", rule -> FileDescriptions.time(rule.keepVersions())),
-          Column.text("TRASH", rule -> FileDescriptions.time(rule.keepDeleted())),
-          Column.text("REDUNDANCY", rule -> FileDescriptions.of(rule.redundancy())));
+          Column.text("VERSIONS", rule -> FileInfoFormatter.time(rule.keepVersions())),
+          Column.text("TRASH", rule -> FileInfoFormatter.time(rule.keepDeleted())),
+          Column.text("REDUNDANCY", rule -> FileInfoFormatter.of(rule.redundancy())));
 
   private static final List<Column<FileDefect>> FLAWS =
       List.of(
@@ -51,7 +51,7 @@ final class FileText {
 
   private FileText() {}
 
-  static void status(Status status, Printer printer) {
+  static void status(FileStoreStatus status, Printer printer) {
     var reason = status.healthReason().isEmpty() ? "" : ": " + status.healthReason();
     printer.line("health:    " + JsonRecordMapper.enumName(status.health()) + reason);
     var files = status.files();
@@ -61,8 +61,8 @@ final class FileText {
               .formatted(
                   files.files(),
                   Size.human(files.fileBytes()),
-                  FileDescriptions.count(files.oldVersions(), "old version"),
-                  FileDescriptions.count(files.uploads(), "unfinished upload")));
+                  FileInfoFormatter.count(files.oldVersions(), "old version"),
+                  FileInfoFormatter.count(files.uploads(), "unfinished upload")));
       printer.line("space:     " + segments(files));
       printer.line("metadata:  about " + Size.human(files.memoryBytes()) + " in each master");
     }
@@ -73,12 +73,12 @@ final class FileText {
         .formatted(
             Size.human(files.liveBytes()),
             Size.human(files.garbageBytes()),
-            FileDescriptions.count(files.segments(), "segment"));
+            FileInfoFormatter.count(files.segments(), "segment"));
   }
 
-  static void verified(Verified verified, Printer printer) {
+  static void verified(FileVerificationResult verified, Printer printer) {
     if (verified.flaws().isEmpty()) {
-      printer.line(FileDescriptions.of(verified.file()) + " passed verification");
+      printer.line(FileInfoFormatter.of(verified.file()) + " passed verification");
     } else {
       printer.table(verified.flaws(), FLAWS);
       if (!verified.rewritten().isEmpty()) {
@@ -86,7 +86,7 @@ final class FileText {
             "Corrupt data had a valid checksum on its datanode, and was repaired; test the"
                 + " memory of the machines.");
       }
-      for (var left : verified.notMended()) {
+      for (var left : verified.unrepaired()) {
         printer.line(
             "Segment %d was not repaired: %s. Fix the cause and verify the file again."
                 .formatted(left.segment(), left.reason()));
@@ -96,7 +96,7 @@ final class FileText {
             "The cluster repairs the data from the remaining replicas or fragments; 'lumeo"
                 + " cluster status' shows the progress.");
       }
-      if (verified.notMended().isEmpty()
+      if (verified.unrepaired().isEmpty()
           && verified.rewritten().size() < verified.flaws().stream().filter(FileDefect::silent).count()) {
         printer.line("Some bytes are still wrong; upload the file again.");
       }

@@ -23,7 +23,7 @@ final class RestoreText {
           Column.text("ORPHAN", RestoreReport.OrphanGroup::id),
           Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
           Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
-          Column.text("DESCRIPTION", ClusterRecoveryService::meaning));
+          Column.text("DESCRIPTION", ClusterRecoveryService::describeOrphan));
 
   private RestoreText() {}
 

@@ -4,7 +4,7 @@ import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
-import io.lumeo.service.cluster.RuleRequest;
+import io.lumeo.service.cluster.DirectoryRuleRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
@@ -65,9 +65,9 @@ final class RuleOptions extends ClusterOptions {
   @Option(names = "--prefix", description = "Treat DIRECTORY as a path prefix, such as logs/2026-.")
   boolean anyPrefix;
 
-  RuleRequest request() {
+  DirectoryRuleRequest request() {
     var minBytes = codingMinSize == null ? null : codingMinSize.bytes();
-    return new RuleRequest(
+    return new DirectoryRuleRequest(
         directory,
         anyPrefix,
         remove,

@@ -5,9 +5,9 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.service.cluster.RestartCommand;
+import io.lumeo.service.cluster.NodeRestartCommand;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo cluster upgrade`: a [RollingUpgrade] by a [RestartCommand].
+/// `lumeo cluster upgrade`: a [RollingUpgrade] by a [NodeRestartCommand].
 @CommandLine.Command(
     footer = {
       "",
@@ -36,7 +36,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       paramLabel = "COMMAND",
       description =
           "Restart command, after '--'; {node}, {role} and {address} are substituted (default: "
-              + RestartCommand.DEFAULT
+              + NodeRestartCommand.DEFAULT
               + ").")
   private List<String> words = new ArrayList<>();
 
@@ -76,12 +76,12 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
     var printer = session.printer(options);
     var cluster =
-        ChosenCluster.of(
+        SelectedCluster.of(
             session.context(options.selector(), options.output(), dryRun, false),
             options.credentials);
     var restart =
-        new RestartCommand(
-            words.isEmpty() ? List.of(RestartCommand.DEFAULT.split(" ")) : words, timeout);
+        new NodeRestartCommand(
+            words.isEmpty() ? List.of(NodeRestartCommand.DEFAULT.split(" ")) : words, timeout);
     var upgrade = new ClusterService(cluster).upgrade(restart, all, this::tell);
     var result = new Upgrade(upgrade.version(), upgrade.steps(), dryRun);
     if (!upgrade.steps().isEmpty() && dryRun) {

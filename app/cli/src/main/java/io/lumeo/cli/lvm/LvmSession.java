@@ -33,7 +33,7 @@ record LvmSession(CliSession session) {
   <S> int run(
       ChangeOptions options, StorageAddress address, Function<ServiceContext, S> service, Call<S> call)
       throws StorageSystemException, IOException {
-    boolean isLocal = address.system().isEmpty() && !options.selector().choosesSystem();
+    boolean isLocal = address.system().isEmpty() && !options.selector().selectsSystem();
     var meant = isLocal ? new StorageAddress("local", address.path()) : address;
     return session.print(options, call.on(service.apply(session.context(options)), meant));
   }

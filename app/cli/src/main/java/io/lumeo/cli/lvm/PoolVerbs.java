@@ -4,7 +4,7 @@ import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.Tags;
-import io.lumeo.service.pool.NewThinPool;
+import io.lumeo.service.pool.ThinPoolSpec;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -62,7 +62,7 @@ final class PoolVerbs {
       @Mixin Tags tags)
       throws StorageSystemException, IOException {
     var pool =
-        new NewThinPool(
+        new ThinPoolSpec(
             name,
             size.bytes(),
             bytes(metadata),

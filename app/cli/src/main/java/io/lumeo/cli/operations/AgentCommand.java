@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.MonitoringListener;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Output;
 import io.lumeo.service.local.DaemonService;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     })
 final class AgentCommand implements Callable<Integer> {
   private final CliSession session;
-  private final Monitoring.Factory monitoring;
+  private final MonitoringListener.Factory monitoring;
 
   @Option(
       names = "--config",
@@ -31,7 +31,7 @@ final class AgentCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  AgentCommand(CliSession session, Monitoring.Factory monitoring) {
+  AgentCommand(CliSession session, MonitoringListener.Factory monitoring) {
     this.session = session;
     this.monitoring = monitoring;
   }

@@ -5,8 +5,8 @@ import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.monitoring.AlertService;
-import io.lumeo.service.monitoring.AlertService.Line;
-import io.lumeo.service.monitoring.AlertService.Tested;
+import io.lumeo.service.monitoring.AlertService.AlertRow;
+import io.lumeo.service.monitoring.AlertService.ChannelTestResult;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,19 +21,19 @@ import picocli.CommandLine.Parameters;
 /// `lumeo alerts`: lists and silences alerts, and tests channels.
 @Command(name = "alerts", synopsisSubcommandLabel = "COMMAND")
 record AlertCommands(CliSession session) {
-  private static final List<Column<Line>> COLUMNS =
+  private static final List<Column<AlertRow>> COLUMNS =
       List.of(
-          Column.text("SEVERITY", Line::severity),
-          Column.text("ALERT", Line::alert),
+          Column.text("SEVERITY", AlertRow::severity),
+          Column.text("ALERT", AlertRow::alert),
           Column.text("SINCE", line -> line.since().truncatedTo(ChronoUnit.SECONDS)),
-          Column.text("SUMMARY", Line::title),
-          Column.text("IMPACT", Line::meaning).ifWide());
+          Column.text("SUMMARY", AlertRow::title),
+          Column.text("IMPACT", AlertRow::meaning).ifWide());
 
-  private static final List<Column<Tested>> TESTED =
+  private static final List<Column<ChannelTestResult>> TESTED =
       List.of(
-          Column.text("CHANNEL", Tested::channel),
-          Column.text("RESULT", Tested::result),
-          Column.text("REASON", Tested::reason));
+          Column.text("CHANNEL", ChannelTestResult::channel),
+          Column.text("RESULT", ChannelTestResult::result),
+          Column.text("REASON", ChannelTestResult::reason));
 
   @Command(
       name = "list",
@@ -102,10 +102,10 @@ record AlertCommands(CliSession session) {
       throws IOException {
     var tested = new AlertService(session.context(options)).test(channel);
     session.printer(options).list(tested, TESTED);
-    if (tested.stream().allMatch(Tested::isDelivered)) {
+    if (tested.stream().allMatch(ChannelTestResult::isDelivered)) {
       return ExitCode.OK.code();
     }
-    return (tested.stream().anyMatch(Tested::isDelivered)
+    return (tested.stream().anyMatch(ChannelTestResult::isDelivered)
             ? ExitCode.HALF_DONE
             : ExitCode.UNEXPECTED)
         .code();

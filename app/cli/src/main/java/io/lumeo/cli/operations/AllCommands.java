@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.MonitoringListener;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
@@ -28,7 +28,7 @@ public final class AllCommands {
       ProcessEnvironment environment,
       Console console,
       StopSignal stop,
-      Monitoring.Factory monitoring) {
+      MonitoringListener.Factory monitoring) {
     var session = new CliSession(environment, console, stop);
 
     return Stream.of(
@@ -43,7 +43,7 @@ public final class AllCommands {
         .toList();
   }
 
-  private static List<Entry> operations(CliSession session, Monitoring.Factory monitoring) {
+  private static List<Entry> operations(CliSession session, MonitoringListener.Factory monitoring) {
     return List.of(
         new Entry(
             "doctor",

@@ -4,9 +4,9 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.audit.AuditNames;
+import io.lumeo.service.audit.AuditNameResolver;
 import io.lumeo.service.audit.AuditService;
-import io.lumeo.service.audit.AuditService.Line;
+import io.lumeo.service.audit.AuditService.AuditRow;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -28,16 +28,16 @@ record AuditCommands(CliSession session) {
     session.printer(options).list(found.lines(), columns(found.names()));
   }
 
-  private static List<Column<Line>> columns(AuditNames names) {
+  private static List<Column<AuditRow>> columns(AuditNameResolver names) {
     return List.of(
-        Column.number("RECORD", Line::sequence),
+        Column.number("RECORD", AuditRow::sequence),
         Column.text("TIME", line -> line.time().truncatedTo(ChronoUnit.SECONDS)),
-        Column.text("ACTOR", Line::actor),
-        Column.text("SOURCE", Line::source).ifWide(),
-        Column.text("VERB", Line::verb),
+        Column.text("ACTOR", AuditRow::actor),
+        Column.text("SOURCE", AuditRow::source).ifWide(),
+        Column.text("VERB", AuditRow::verb),
         Column.text("OBJECT", names::object),
-        Column.text("RESULT", Line::result),
-        Column.text("REASON", Line::reason));
+        Column.text("RESULT", AuditRow::result),
+        Column.text("REASON", AuditRow::reason));
   }
 
   @Command(
@@ -52,7 +52,7 @@ record AuditCommands(CliSession session) {
     session.printer(options).done(sentence(checked), checked);
   }
 
-  private static String sentence(AuditService.Checked intact) {
+  private static String sentence(AuditService.AuditVerificationResult intact) {
     var end =
         intact.unwitnessed() == 0
             ? ""
@@ -61,7 +61,7 @@ record AuditCommands(CliSession session) {
         + withoutOutcome(intact.withoutOutcome());
   }
 
-  private static String withoutOutcome(List<Line> intents) {
+  private static String withoutOutcome(List<AuditRow> intents) {
     return intents.isEmpty()
         ? ""
         : intents.stream()
@@ -73,7 +73,7 @@ record AuditCommands(CliSession session) {
                     "; unless the change is still running, check whether it was applied"));
   }
 
-  private static String intent(Line item) {
+  private static String intent(AuditRow item) {
     return HumanFormat.sanitize(
         "record %d (%s %s by %s at %s)"
             .formatted(

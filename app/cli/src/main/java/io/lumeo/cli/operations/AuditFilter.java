@@ -42,11 +42,11 @@ final class AuditFilter {
   private int limit;
 
   /// @throws StorageException.InvalidArgument if the limit is negative
-  AuditService.Filter filter() throws StorageException {
+  AuditService.AuditFilter filter() throws StorageException {
     if (limit < 0) {
       throw new StorageException.InvalidArgument(
           "--limit %d is negative; write how many records to show".formatted(limit));
     }
-    return new AuditService.Filter(since, actor, verb, target, result, limit);
+    return new AuditService.AuditFilter(since, actor, verb, target, result, limit);
   }
 }

@@ -8,7 +8,7 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.SnapshotBackup;
 import io.lumeo.copies.buckets.TrashedBackup;
-import io.lumeo.service.backup.BucketService;
+import io.lumeo.service.backup.BackupBucketService;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
@@ -122,7 +122,7 @@ final class BucketCommands {
           boolean now,
       @Mixin Deleting options)
       throws StorageSystemException, IOException {
-    try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
+    try (var bucket = BackupBucketService.open(session.context(options, options.yes), url)) {
       return now
           ? printDeleted(options, bucket.name(), bucket.delete(names))
           : printTrashed(options, bucket.name(), bucket.trash(names));
@@ -135,7 +135,7 @@ final class BucketCommands {
       @Parameters(index = "1", paramLabel = "BACKUP", description = COPY) String name,
       @Mixin Changing options)
       throws StorageSystemException, IOException {
-    try (var bucket = BucketService.open(session.context(options), url)) {
+    try (var bucket = BackupBucketService.open(session.context(options), url)) {
       var copy = bucket.restore(name);
       var what = copy.manifest().name();
       return session.finish(
@@ -153,21 +153,21 @@ final class BucketCommands {
   int prune(
       @Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Deleting options)
       throws StorageSystemException, IOException {
-    try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
+    try (var bucket = BackupBucketService.open(session.context(options, options.yes), url)) {
       return printDeleted(options, bucket.name(), bucket.prune());
     }
   }
 
-  private BucketService open(String url, Output output) throws StorageSystemException {
-    return BucketService.open(session.context(SystemSelector.DEFAULT, output, false, false), url);
+  private BackupBucketService open(String url, Output output) throws StorageSystemException {
+    return BackupBucketService.open(session.context(SystemSelector.DEFAULT, output, false, false), url);
   }
 
-  private int printDeleted(Changing options, String bucket, BucketService.Deleted deleted) {
+  private int printDeleted(Changing options, String bucket, BackupBucketService.DeletedBackups deleted) {
     var bytes = HumanFormat.bytes(deleted.freed().bytes());
     return session.finish(
         options,
-        "delete %s in %s, and free %s".formatted(deleted.what(), bucket, bytes),
-        "deleted %s: %s freed".formatted(deleted.what(), bytes),
+        "delete %s in %s, and free %s".formatted(deleted.description(), bucket, bytes),
+        "deleted %s: %s freed".formatted(deleted.description(), bytes),
         deleted.freed());
   }
 

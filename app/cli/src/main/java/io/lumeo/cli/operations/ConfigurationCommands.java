@@ -6,11 +6,11 @@ import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.configuration.AutoscalerImport;
+import io.lumeo.configuration.AutoscalerConfigImporter;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationSchema;
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.StateService;
 import io.lumeo.storage.StorageSystemException;
@@ -36,11 +36,11 @@ record ConfigurationCommands(CliSession session) {
           Column.text("AUTHOR", Version::author),
           Column.text("REASON", Version::reason));
 
-  private static final List<Column<Mistake>> MISTAKES =
+  private static final List<Column<ConfigError>> MISTAKES =
       List.of(
           Column.text("WHERE", m -> "%s:%d:%d".formatted(m.file(), m.line(), m.column())),
-          Column.text("KEY", Mistake::path),
-          Column.text("ERROR", Mistake::message));
+          Column.text("KEY", ConfigError::path),
+          Column.text("ERROR", ConfigError::message));
 
   @Command(
       name = "check",
@@ -49,7 +49,7 @@ record ConfigurationCommands(CliSession session) {
     var printer = session.printer(options);
     var checked =
         new StateService(session.context(options)).check(errors -> printer.list(errors, MISTAKES));
-    printer.done(checked.sentence(), checked);
+    printer.done(checked.message(), checked);
   }
 
   @Command(
@@ -148,13 +148,13 @@ record ConfigurationCommands(CliSession session) {
       })
   void convert(@Parameters(paramLabel = "FILE", description = "JSON or YAML.") Path file)
       throws IOException {
-    var source = new SourceText(String.valueOf(file.getFileName()), Files.readString(file));
-    var imported = AutoscalerImport.convert(source);
+    var source = new ConfigFileText(String.valueOf(file.getFileName()), Files.readString(file));
+    var imported = AutoscalerConfigImporter.convert(source);
     session.console().print(Printer.plain(imported.yaml()));
-    if (!imported.mistakes().isEmpty()) {
+    if (!imported.errors().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "%d entries were skipped; first error: %s"
-              .formatted(imported.mistakes().size(), imported.mistakes().getFirst()));
+              .formatted(imported.errors().size(), imported.errors().getFirst()));
     }
   }
 }

@@ -8,10 +8,10 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.reports.doctor.Examination;
-import io.lumeo.reports.doctor.Gauge;
-import io.lumeo.reports.doctor.NagiosAnswer;
-import io.lumeo.reports.doctor.TextReport;
+import io.lumeo.reports.doctor.HealthCheckReport;
+import io.lumeo.reports.doctor.UsageGauge;
+import io.lumeo.reports.doctor.NagiosOutput;
+import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.service.monitoring.DoctorService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.ChangeRemedyConverter;
@@ -69,7 +69,7 @@ final class DoctorCommand implements Callable<Integer> {
     printer.document(
         ExaminationView.of(examination),
         () -> {
-          TextReport.lines(examination).forEach(printer::line);
+          HealthCheckFormatter.lines(examination).forEach(printer::line);
           scope(round).forEach(printer::line);
         });
     if (round.failure() != null) {
@@ -78,18 +78,18 @@ final class DoctorCommand implements Callable<Integer> {
     return round.hasProblems() ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
-  private DoctorService.Report round() throws StorageSystemException, IOException {
+  private DoctorService.DoctorResult round() throws StorageSystemException, IOException {
     return new DoctorService(session.context(options)).examine(system.replaceFirst(":$", ""));
   }
 
-  private List<String> scope(DoctorService.Report report) {
+  private List<String> scope(DoctorService.DoctorResult report) {
     if (report.examined().size() + report.skipped().size() < 2) {
       return List.of();
     }
     var lines = new ArrayList<>(List.of("examined: " + String.join(", ", report.examined())));
     for (var other : report.skipped()) {
       var words = new ArrayList<>(List.of("lumeo", "doctor", other));
-      words.addAll(options.selector().hostWords(""));
+      words.addAll(options.selector().hostArguments(""));
       lines.add(
           words.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "not examined: ", "")));
     }
@@ -98,30 +98,30 @@ final class DoctorCommand implements Callable<Integer> {
 
   /// Reports a failure of the check itself as UNKNOWN.
   private int answer() {
-    NagiosAnswer answer;
+    NagiosOutput answer;
     try {
       var round = round();
       answer =
           round.failure() == null || round.hasProblems()
-              ? NagiosAnswer.of(round.examination())
-              : NagiosAnswer.unknown(String.valueOf(round.failure().getMessage()));
+              ? NagiosOutput.of(round.examination())
+              : NagiosOutput.unknown(String.valueOf(round.failure().getMessage()));
     } catch (StorageSystemException | IOException e) {
-      answer = NagiosAnswer.unknown(String.valueOf(e.getMessage()));
+      answer = NagiosOutput.unknown(String.valueOf(e.getMessage()));
     }
     answer.lines().forEach(session.console().out()::println);
     session.console().out().flush();
     return answer.exit();
   }
 
-  /// The structured output of an [Examination].
+  /// The structured output of an [HealthCheckReport].
   public record ExaminationView(
-      String system, Instant takenAt, List<FindingView> findings, List<Gauge> gauges) {
+      String system, Instant takenAt, List<FindingView> findings, List<UsageGauge> gauges) {
 
-    static ExaminationView of(Examination examination) {
+    static ExaminationView of(HealthCheckReport examination) {
       return new ExaminationView(
           examination.system(),
           examination.takenAt(),
-          examination.findings().stream().map(FindingView::of).toList(),
+          examination.problems().stream().map(FindingView::of).toList(),
           examination.gauges());
     }
 
@@ -136,12 +136,12 @@ final class DoctorCommand implements Callable<Integer> {
         List<AdviceView> advice) {
       static FindingView of(Problem finding) {
         return new FindingView(
-            TextReport.level(finding).toLowerCase(Locale.ROOT),
+            HealthCheckFormatter.level(finding).toLowerCase(Locale.ROOT),
             finding.code(),
             finding.subject(),
             finding.arguments(),
-            TextReport.headline(finding),
-            TextReport.consequence(finding),
+            HealthCheckFormatter.headline(finding),
+            HealthCheckFormatter.consequence(finding),
             finding.remedies().stream().map(AdviceView::of).toList());
       }
     }

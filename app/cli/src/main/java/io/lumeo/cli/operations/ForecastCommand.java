@@ -1,11 +1,11 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.forecast.Scenario;
+import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.service.monitoring.ForecastLine;
+import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.ForecastService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -52,7 +52,7 @@ final class ForecastCommand implements Callable<Integer> {
         "delete=14: delete the 14 oldest snapshots.",
         "monthly=6 or POLICY.monthly=6: keep 6 monthly snapshots; likewise hourly to yearly."
       })
-  private List<Scenario> suppositions = new ArrayList<>();
+  private List<WhatIfScenario> suppositions = new ArrayList<>();
 
   @Option(
       names = "--load",
@@ -84,7 +84,7 @@ final class ForecastCommand implements Callable<Integer> {
       } else if (!suppositions.isEmpty()) {
         printer.list(forecasts.whatIf(suppositions), ForecastText.SCENARIOS);
       } else {
-        var lines = forecasts.fillings();
+        var lines = forecasts.forecasts();
         printer.document(lines, () -> print(printer, forecasts, lines));
         if (address == null
             && systems.failures().isEmpty()
@@ -96,7 +96,7 @@ final class ForecastCommand implements Callable<Integer> {
     }
   }
 
-  private void print(Printer printer, ForecastService forecasts, List<ForecastLine> lines) {
+  private void print(Printer printer, ForecastService forecasts, List<ForecastRow> lines) {
     if (address == null || address.path().isEmpty()) {
       ForecastText.printOverview(printer, lines);
       forecasts.loadWarnings().forEach(printer::line);

@@ -5,10 +5,10 @@ import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.service.monitoring.ForecastLine;
-import io.lumeo.service.monitoring.LoadLine;
-import io.lumeo.service.monitoring.PurchaseLine;
-import io.lumeo.service.monitoring.WhatIfLine;
+import io.lumeo.service.monitoring.ForecastRow;
+import io.lumeo.service.monitoring.LoadForecastRow;
+import io.lumeo.service.monitoring.CapacityPlanRow;
+import io.lumeo.service.monitoring.WhatIfRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -39,31 +39,31 @@ final class ForecastText {
           Column.text("LIKELY", level -> day(level.when().likely())),
           Column.text("LATE", level -> day(level.when().late())));
 
-  static final List<Column<LoadLine>> LOADS =
+  static final List<Column<LoadForecastRow>> LOADS =
       List.of(
-          Column.text("HOST", LoadLine::host),
-          Column.text("VOLUME", LoadLine::object),
-          Column.text("MEASURED", LoadLine::layout),
+          Column.text("HOST", LoadForecastRow::host),
+          Column.text("VOLUME", LoadForecastRow::object),
+          Column.text("MEASURED", LoadForecastRow::layout),
           Column.number("LOAD", line -> line.percent() + " %"),
           Column.text("EARLY", line -> day(line.early())),
           Column.text("LIKELY", line -> day(line.likely())),
           Column.text("LATE", line -> day(line.late())),
-          Column.text("CONFIDENCE", LoadLine::confidence));
+          Column.text("CONFIDENCE", LoadForecastRow::confidence));
 
-  static final List<Column<PurchaseLine>> PURCHASES =
+  static final List<Column<CapacityPlanRow>> PURCHASES =
       List.of(
           Column.text("HOST", line -> line.host().isEmpty() ? "all" : line.host()),
-          Column.text("GROUP", PurchaseLine::group),
-          Column.number("HAS", line -> Size.human(line.haveBytes())),
+          Column.text("GROUP", CapacityPlanRow::group),
+          Column.number("HAS", line -> Size.human(line.capacityBytes())),
           Column.number("NEEDS", line -> Size.human(line.neededBytes())),
           Column.number("MISSING", line -> Size.human(line.missingBytes())),
-          Column.number("NO FORECAST", PurchaseLine::unknown));
+          Column.number("NO FORECAST", CapacityPlanRow::unknown));
 
-  static final List<Column<WhatIfLine>> SCENARIOS =
+  static final List<Column<WhatIfRow>> SCENARIOS =
       List.of(
-          Column.text("HOST", WhatIfLine::host),
-          Column.text("OBJECT", WhatIfLine::object),
-          Column.text("WHAT IF", WhatIfLine::change),
+          Column.text("HOST", WhatIfRow::host),
+          Column.text("OBJECT", WhatIfRow::object),
+          Column.text("WHAT IF", WhatIfRow::change),
           Column.number("FREES", line -> signed(line.freedBytes())),
           Column.text("FULL NOW", line -> day(line.before())),
           Column.text("FULL THEN", line -> day(line.after())),
@@ -72,8 +72,8 @@ final class ForecastText {
   private ForecastText() {}
 
   /// Prints a summary table, followed by the remedies.
-  static void printOverview(Printer printer, List<ForecastLine> lines) {
-    printer.table(lines.stream().map(ForecastLine::forecast).toList(), COLUMNS);
+  static void printOverview(Printer printer, List<ForecastRow> lines) {
+    printer.table(lines.stream().map(ForecastRow::forecast).toList(), COLUMNS);
     if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
       printer.line(
           "Not enough history for a forecast; sorted by usage. 'lumeo up' and the agent"
@@ -89,12 +89,12 @@ final class ForecastText {
     lines.forEach(line -> printRemedies(printer, line));
   }
 
-  static void printDetails(Printer printer, ForecastLine line) {
+  static void printDetails(Printer printer, ForecastRow line) {
     printer.table(List.of(line.forecast()), COLUMNS);
     printer.line(
         "%s Confidence: %s.".formatted(line.forecast().basis(), line.forecast().confidence()));
-    if (line.promised() != null) {
-      printer.line("Provisioned: %s.".formatted(line.promised().meaning()));
+    if (line.overProvisioning() != null) {
+      printer.line("Provisioned: %s.".formatted(line.overProvisioning().description()));
     }
     if (line.help() != null) {
       printer.line("To improve the forecast: %s.".formatted(line.help()));
@@ -105,7 +105,7 @@ final class ForecastText {
     printRemedies(printer, line);
   }
 
-  private static void printRemedies(Printer printer, ForecastLine line) {
+  private static void printRemedies(Printer printer, ForecastRow line) {
     printer.steps(
         "To add space for the %s of %s:"
             .formatted(words(line.forecast()), line.forecast().object()),
@@ -131,7 +131,7 @@ final class ForecastText {
     return at == null ? null : at.atOffset(ZoneOffset.UTC).toLocalDate().toString();
   }
 
-  private static @Nullable String gained(WhatIfLine line) {
+  private static @Nullable String gained(WhatIfRow line) {
     return line.gainedSeconds() == null
         ? null
         : "%+d days".formatted(Duration.ofSeconds(line.gainedSeconds()).toDays());

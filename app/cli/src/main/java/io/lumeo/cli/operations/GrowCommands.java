@@ -30,7 +30,7 @@ record GrowCommands(CliSession session) {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
         .printer(options)
-        .list(growth.rows().stream().map(PolicyRunService.Growth::explanation).toList(), COLUMNS);
+        .list(growth.rows().stream().map(PolicyRunService.GrowthStatus::explanation).toList(), COLUMNS);
     return ExitCode.overall(growth);
   }
 

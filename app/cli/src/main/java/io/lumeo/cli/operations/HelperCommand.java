@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.DaemonService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ final class HelperCommand implements Callable<Integer> {
       names = "--socket",
       paramLabel = "FILE",
       description = "Unix socket to listen on (default: /run/lumeo-helper/socket).")
-  private Path socket = Connections.HELPER_SOCKET;
+  private Path socket = HostConnector.HELPER_SOCKET;
 
   @Option(
       names = "--user",

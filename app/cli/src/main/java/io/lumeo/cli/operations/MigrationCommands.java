@@ -9,7 +9,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.configuration.settings.Hook;
+import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.storage.StorageSystemException;
@@ -46,7 +46,7 @@ record MigrationCommands(CliSession session) {
           Column.text("COPIED UP TO", MigrationStatus::copiedUpTo),
           Column.number(
               "REMAINING",
-              line -> line.toCarryBytes() == null ? null : HumanFormat.bytes(line.toCarryBytes())));
+              line -> line.pendingBytes() == null ? null : HumanFormat.bytes(line.pendingBytes())));
 
   @Command(
       name = "start",
@@ -83,12 +83,12 @@ record MigrationCommands(CliSession session) {
       return printer.would(started.action());
     }
     var state =
-        started.carriedBytes() == null
+        started.transferredBytes() == null
             ? "the agent will transfer %s, and then keep copying changes"
-                .formatted(HumanFormat.bytes(status.toCarryBytes() == null ? 0 : status.toCarryBytes()))
+                .formatted(HumanFormat.bytes(status.pendingBytes() == null ? 0 : status.pendingBytes()))
             : ("%s transferred, up to date as of %s; no agent is running, so later"
                 + " changes are copied by the next start or finish")
-                .formatted(HumanFormat.bytes(started.carriedBytes()), status.copiedUpTo());
+                .formatted(HumanFormat.bytes(started.transferredBytes()), status.copiedUpTo());
     printer.document(
         status,
         () -> {
@@ -132,7 +132,7 @@ record MigrationCommands(CliSession session) {
                       + " otherwise 0).")
           @Nullable Duration wait)
       throws StorageSystemException, IOException, InterruptedException {
-    var hook = Optional.ofNullable(stop).map(words -> new Hook(words, STOP_DEADLINE));
+    var hook = Optional.ofNullable(stop).map(words -> new CommandHook(words, STOP_DEADLINE));
     var patience = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
     var locator = locator(options, volume, false);
     var migration = locator.find(volume);
@@ -189,7 +189,7 @@ record MigrationCommands(CliSession session) {
                       address,
                       moved.volume(),
                       moved.address() == null ? "" : ", at " + moved.address(),
-                      HumanFormat.bytes(moved.carriedBytes())));
+                      HumanFormat.bytes(moved.transferredBytes())));
           moved.notes().forEach(printer::line);
           printer.steps(
               "The old volume is kept as %s. To delete it:".formatted(moved.old()),
@@ -216,7 +216,7 @@ record MigrationCommands(CliSession session) {
   /// A command line that finds the same configuration.
   private static String command(EditOptions options, String... words) {
     var all = new ArrayList<>(List.of(words));
-    all.addAll(options.selector().hostWords(""));
+    all.addAll(options.selector().hostArguments(""));
     options
         .selector()
         .directory()

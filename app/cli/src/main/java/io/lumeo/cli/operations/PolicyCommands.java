@@ -8,7 +8,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.service.policy.PolicyService.Summary;
+import io.lumeo.service.policy.PolicyService.PolicySummary;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -26,17 +26,17 @@ import picocli.CommandLine.Parameters;
 record PolicyCommands(CliSession session) {
   private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
 
-  private static final List<Column<Summary>> COLUMNS =
+  private static final List<Column<PolicySummary>> COLUMNS =
       List.of(
-          Column.text("POLICY", Summary::id),
-          Column.text("TITLE", Summary::title),
-          Column.text("SCHEDULE", Summary::schedule),
-          Column.text("ZONE", Summary::zone),
-          Column.text("VOLUMES", Summary::volumes),
+          Column.text("POLICY", PolicySummary::id),
+          Column.text("TITLE", PolicySummary::title),
+          Column.text("SCHEDULE", PolicySummary::schedule),
+          Column.text("ZONE", PolicySummary::zone),
+          Column.text("VOLUMES", PolicySummary::volumes),
           Column.text("NEXT", line -> line.enabled() ? line.next() : "paused"),
-          Column.text("LAST", Summary::last),
-          Column.text("RESULT", Summary::lastResult),
-          Column.text("COPIED UP TO", Summary::copied));
+          Column.text("LAST", PolicySummary::last),
+          Column.text("RESULT", PolicySummary::lastResult),
+          Column.text("COPIED UP TO", PolicySummary::copied));
 
   private static final List<Column<NextRun>> NEXT =
       List.of(
@@ -178,17 +178,17 @@ record PolicyCommands(CliSession session) {
     return new PolicyService(session.context(options));
   }
 
-  private int print(EditOptions options, PolicyService.Edited edited) {
+  private int print(EditOptions options, PolicyService.PolicyEditResult edited) {
     var sentence = sentence(edited, options instanceof PolicyOptions);
     return session.finish(
         options, edited.action(), sentence, new Changed(edited.policy(), edited.version()));
   }
 
-  private static String sentence(PolicyService.Edited edited, boolean hasNewSettings) {
+  private static String sentence(PolicyService.PolicyEditResult edited, boolean hasNewSettings) {
     var id = edited.policy();
     var policy = edited.details();
     if (policy == null) {
-      return "policy '%s' is removed; %s".formatted(id, PolicyService.leftBehind(id).text());
+      return "policy '%s' is removed; %s".formatted(id, PolicyService.pruneRemedy(id).text());
     }
     var schedule = policy.schedule().replaceFirst("^@", "");
     var keeps = String.join(", ", policy.keeps());

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Output;
-import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.monitoring.ReportService;
 import io.lumeo.storage.StorageSystemException;
@@ -33,7 +33,7 @@ final class ReportCommand implements Callable<Integer> {
   @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
   private @Nullable Path file;
 
-  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocationOptions.DIRECTORY)
   private @Nullable Path directory;
 
   @Option(

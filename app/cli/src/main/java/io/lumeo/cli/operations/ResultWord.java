@@ -11,7 +11,7 @@ final class ResultWord implements ITypeConverter<AuditResult> {
   @Override
   public AuditResult convert(String text) {
     for (var result : AuditResult.values()) {
-      if (result.word().equals(text)) {
+      if (result.label().equals(text)) {
         return result;
       }
     }
@@ -20,7 +20,7 @@ final class ResultWord implements ITypeConverter<AuditResult> {
             .formatted(
                 text,
                 Arrays.stream(AuditResult.values())
-                    .map(AuditResult::word)
+                    .map(AuditResult::label)
                     .collect(Collectors.joining(", "))));
   }
 }

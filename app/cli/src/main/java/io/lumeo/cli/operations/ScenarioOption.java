@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.forecast.Scenario;
+import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.cli.Size;
-import io.lumeo.policies.Bucket;
+import io.lumeo.policies.RetentionPeriod;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -10,25 +10,25 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /// A what-if scenario as typed: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
-final class ScenarioOption implements ITypeConverter<Scenario> {
-  private static final Map<String, Bucket> BUCKETS =
-      Arrays.stream(Bucket.values()).collect(Collectors.toMap(Bucket::adverb, bucket -> bucket));
+final class ScenarioOption implements ITypeConverter<WhatIfScenario> {
+  private static final Map<String, RetentionPeriod> BUCKETS =
+      Arrays.stream(RetentionPeriod.values()).collect(Collectors.toMap(RetentionPeriod::configKey, bucket -> bucket));
 
   @Override
-  public Scenario convert(String text) {
+  public WhatIfScenario convert(String text) {
     var equals = text.indexOf('=');
     var what = equals < 0 ? text : text.substring(0, equals);
     var value = equals < 0 ? "" : text.substring(equals + 1);
     return switch (what) {
-      case "volume" -> new Scenario.NewVolume(new Size.Converter().convert(value).bytes());
-      case "delete" -> new Scenario.DeleteOldest(count(text, value));
+      case "volume" -> new WhatIfScenario.NewVolume(new Size.Converter().convert(value).bytes());
+      case "delete" -> new WhatIfScenario.DeleteOldest(count(text, value));
       default -> {
         var dot = what.lastIndexOf('.');
         var bucket = BUCKETS.get(what.substring(dot + 1));
         if (bucket == null) {
           throw unknown(text);
         }
-        yield new Scenario.Keep(what.substring(0, Math.max(0, dot)), bucket, count(text, value));
+        yield new WhatIfScenario.Keep(what.substring(0, Math.max(0, dot)), bucket, count(text, value));
       }
     };
   }

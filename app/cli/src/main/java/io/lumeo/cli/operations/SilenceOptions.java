@@ -21,7 +21,7 @@ final class SilenceOptions {
       description = "Rule name or pattern, such as snapshot-*.")
   private @Nullable String rule;
 
-  AlertService.Scope scope() {
-    return new AlertService.Scope(host, object, rule);
+  AlertService.SilenceScope scope() {
+    return new AlertService.SilenceScope(host, object, rule);
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.RunLine;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.SnapshotReport;
 import io.lumeo.storage.naming.StorageAddress;
 import java.time.temporal.ChronoUnit;
@@ -41,7 +41,7 @@ abstract class SnapshotCommand implements Callable<Integer> {
     return address;
   }
 
-  LocalContext context(boolean yes) {
+  LocalServiceContext context(boolean yes) {
     return session.context(options.selector(), options.output(), dryRun, yes);
   }
 

@@ -56,9 +56,9 @@ final class SnapshotCopy extends SnapshotCommand {
     return print(report.source(), report.copy() == null ? List.of() : wayBack(report.copy()));
   }
 
-  private List<String> wayBack(CopyReport.Copy copy) {
+  private List<String> wayBack(CopyReport.CopyLocation copy) {
     var address = copy.address().toString();
-    var back = command("as a snapshot on the source", "copy", address, copy.home());
+    var back = command("as a snapshot on the source", "copy", address, copy.sourcePool());
     if (copy.inBucket()) {
       return List.of("To restore:", back);
     }
@@ -70,7 +70,7 @@ final class SnapshotCopy extends SnapshotCommand {
   }
 
   private String command(String comment, String... words) {
-    return Stream.concat(Stream.of(words), options.selector().hostWords("").stream())
+    return Stream.concat(Stream.of(words), options.selector().hostArguments("").stream())
         .map(HumanFormat::shellQuote)
         .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
   }

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
-import io.lumeo.service.snapshot.RestoreService;
+import io.lumeo.service.snapshot.SnapshotRestoreService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ final class SnapshotRestore extends SnapshotCommand {
   @Override
   public Integer call() throws StorageSystemException, IOException, InterruptedException {
     check();
-    var restores = new RestoreService(context(yes));
+    var restores = new SnapshotRestoreService(context(yes));
     if (!files.isEmpty()) {
       return print(restores.files(address(), files, to));
     }

@@ -56,7 +56,7 @@ record StateCommands(CliSession session) {
       @Parameters(paramLabel = "FILE", description = "The archive.") Path file)
       throws IOException {
     var done = new StateService(session.context(options, yes)).restore(file, keep);
-    var aside = done.putAside().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
+    var aside = done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
     session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);
   }
 }

@@ -7,8 +7,8 @@ import io.lumeo.cli.Size;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.tuning.Recommendation;
-import io.lumeo.tuning.Study;
+import io.lumeo.tuning.TuningRecommendation;
+import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -67,7 +67,7 @@ record TuneCommands(CliSession session) {
     print(options, tuning(options).layout());
   }
 
-  private void print(TuneOptions options, Study study) {
+  private void print(TuneOptions options, TuningReport study) {
     var printer = session.printer(options);
     printer.document(
         study,
@@ -78,7 +78,7 @@ record TuneCommands(CliSession session) {
         });
   }
 
-  private static void print(Printer printer, Recommendation advice) {
+  private static void print(Printer printer, TuningRecommendation advice) {
     printer.line("for %s: %s".formatted(advice.use(), advice.choice()));
     advice.reasons().forEach(reason -> printer.line("    " + reason));
   }

@@ -6,8 +6,8 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.local.PoolPaths;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.tuning.Effort;
-import io.lumeo.tuning.Place;
+import io.lumeo.tuning.BenchmarkLimits;
+import io.lumeo.tuning.ScratchLocation;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -64,18 +64,18 @@ final class TuneOptions extends HostOptions {
       description = "Use the space without asking.")
   boolean yes;
 
-  Place place() throws StorageException {
+  ScratchLocation place() throws StorageException {
     if ((group == null) == (devices == null)) {
       throw new StorageException.InvalidArgument("specify either --group or --device");
     }
     return devices == null
-        ? new Place.Group(String.valueOf(group))
-        : new Place.Devices(devices, Optional.ofNullable(fast));
+        ? new ScratchLocation.ExistingGroup(String.valueOf(group))
+        : new ScratchLocation.EmptyDevices(devices, Optional.ofNullable(fast));
   }
 
-  Effort effort() throws StorageException {
+  BenchmarkLimits effort() throws StorageException {
     try {
-      return new Effort(region.bytes(), longest, rounds);
+      return new BenchmarkLimits(region.bytes(), longest, rounds);
     } catch (IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
           "--region must be at least 1 MiB, --longest at least 1s, and --rounds at least 1");

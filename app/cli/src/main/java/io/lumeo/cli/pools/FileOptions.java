@@ -2,8 +2,8 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Output;
-import io.lumeo.cli.PoolLocation;
-import io.lumeo.service.local.Variables;
+import io.lumeo.cli.PoolLocationOptions;
+import io.lumeo.service.local.EnvironmentVariables;
 import io.lumeo.service.pool.PoolFileService;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
@@ -11,10 +11,10 @@ import picocli.CommandLine.Option;
 
 /// The options of commands that work on a pool's files.
 
-class FileOptions extends PoolLocation {
+class FileOptions extends PoolLocationOptions {
   @Mixin Output output = new Output();
 
-  FileOptions(Variables variables) {
+  FileOptions(EnvironmentVariables variables) {
     super(variables);
   }
 
@@ -31,7 +31,7 @@ class FileOptions extends PoolLocation {
         description = "Show the changes without applying them.")
     boolean dryRun;
 
-    Changing(Variables variables) {
+    Changing(EnvironmentVariables variables) {
       super(variables);
     }
   }
@@ -43,7 +43,7 @@ class FileOptions extends PoolLocation {
         description = "Do it without asking.")
     boolean yes;
 
-    Asking(Variables variables) {
+    Asking(EnvironmentVariables variables) {
       super(variables);
     }
   }

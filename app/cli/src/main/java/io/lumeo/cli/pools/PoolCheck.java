@@ -2,7 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.service.local.PoolRef;
+import io.lumeo.service.local.PoolLocation;
 import io.lumeo.thin.repair.MetadataCheckReport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ final class PoolCheck implements Callable<Integer> {
     return (report.isClean() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(MetadataCheckReport report, PoolRef location) {
+  private static String verdict(MetadataCheckReport report, PoolLocation location) {
     if (!report.problems().isEmpty()) {
       var pool =
           location.isDirectory()

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.service.pool.PoolFileService;
 import java.io.IOException;
@@ -20,14 +20,14 @@ import picocli.CommandLine.Parameters;
 final class PoolDump implements Callable<Integer> {
   private final CliSession session;
 
-  @Mixin PoolLocation where;
+  @Mixin PoolLocationOptions where;
 
   @Parameters(paramLabel = "FILE", arity = "0..1", description = PoolCheck.BARE)
   private @Nullable Path file;
 
   PoolDump(CliSession session) {
     this.session = session;
-    this.where = new PoolLocation(session.environment().variables());
+    this.where = new PoolLocationOptions(session.environment().variables());
   }
 
   @Override

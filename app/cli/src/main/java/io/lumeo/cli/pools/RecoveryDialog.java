@@ -65,8 +65,8 @@ final class RecoveryDialog {
     return options.service(session, options.dryRun, options.yes);
   }
 
-  private PoolFileService.Rebuild target() {
-    return new PoolFileService.Rebuild(
+  private PoolFileService.RebuildTarget target() {
+    return new PoolFileService.RebuildTarget(
         options.into,
         options.metadataSize == null ? 0 : options.metadataSize.bytes(),
         options.output.isForPeople() ? this::show : _ -> {});

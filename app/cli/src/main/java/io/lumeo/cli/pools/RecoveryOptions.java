@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Size;
-import io.lumeo.service.local.Variables;
+import io.lumeo.service.local.EnvironmentVariables;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -21,7 +21,7 @@ final class RecoveryOptions extends FileOptions.Asking {
       description = "New metadata size (default: the size of the device or of the old metadata).")
   @Nullable Size metadataSize;
 
-  RecoveryOptions(Variables variables) {
+  RecoveryOptions(EnvironmentVariables variables) {
     super(variables);
   }
 }

@@ -67,7 +67,7 @@ final class VolumeMount implements Callable<Integer> {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);
-    var options = new MountService.Options(mountPoint, fileSystem, readOnly, suid, dev);
+    var options = new MountService.MountOptions(mountPoint, fileSystem, readOnly, suid, dev);
     var mounted = new MountService(context).mount(address.address, options);
     var name = mounted.name();
     var printer = change.output.to(session.console());

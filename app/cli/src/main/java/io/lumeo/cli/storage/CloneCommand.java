@@ -3,7 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Tags;
-import io.lumeo.service.volume.NewClone;
+import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -46,7 +46,7 @@ final class CloneCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var wanted = new NewClone(origin, name, !inactive, tags.list(), null, driverOptions.values());
+    var wanted = new CloneSpec(origin, name, !inactive, tags.list(), null, driverOptions.values());
     return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }
 }

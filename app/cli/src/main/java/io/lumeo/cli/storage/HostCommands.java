@@ -9,7 +9,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.inventory.InventoryService;
-import io.lumeo.service.inventory.UsageLine;
+import io.lumeo.service.inventory.UsageRow;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -35,15 +35,15 @@ import picocli.CommandLine.Parameters;
 @Command(name = "host", synopsisSubcommandLabel = "COMMAND")
 final class HostCommands {
 
-  private static final List<Column<UsageLine>> USAGE =
+  private static final List<Column<UsageRow>> USAGE =
       List.of(
-          Column.text("NAME", UsageLine::name),
+          Column.text("NAME", UsageRow::name),
           Column.number("SIZE", line -> size(line.data())),
           Column.number("USED", line -> used(line.data())),
           Column.number("DATA%", line -> percent(line.data())),
           Column.number("META%", line -> percent(line.metadata())),
           Column.text("HEALTH", line -> JsonRecordMapper.enumName(line.health().state())),
-          Column.text("UUID", UsageLine::uuid).ifWide());
+          Column.text("UUID", UsageRow::uuid).ifWide());
 
   private final CliSession session;
 
@@ -80,7 +80,7 @@ final class HostCommands {
 
   private static void print(
       Printer printer,
-      InventoryService.Host host,
+      InventoryService.HostInventory host,
       Inventory found,
       boolean devices,
       List<String> complaints) {
@@ -105,7 +105,7 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(InventoryService.Host host, Inventory found) {
+  private static List<Column<Pool>> poolColumns(InventoryService.HostInventory host, Inventory found) {
     return List.of(
         Column.text("POOL", found::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),

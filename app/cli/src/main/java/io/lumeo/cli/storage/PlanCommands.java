@@ -6,7 +6,7 @@ import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.PlanText;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.service.change.PlanService;
+import io.lumeo.service.change.PlanRecoveryService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class PlanCommands {
         "Plans that are still running are also listed."
       })
   void list(@Mixin SystemOptions options) throws StorageSystemException, IOException {
-    session.printer(options).list(new PlanService(session.context(options)).list(""), COLUMNS);
+    session.printer(options).list(new PlanRecoveryService(session.context(options)).list(""), COLUMNS);
   }
 
   @Command(name = "show", description = "Show the steps of an unfinished plan.")
@@ -52,7 +52,7 @@ final class PlanCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageSystemException, IOException {
-    var plan = new PlanService(session.context(options)).show("", id);
+    var plan = new PlanRecoveryService(session.context(options)).show("", id);
     var printer = session.printer(options);
     printer.document(
         plan,
@@ -92,6 +92,6 @@ final class PlanCommands {
 
   private int end(ChangeOptions options, String id, boolean undo)
       throws StorageSystemException, IOException {
-    return session.print(options, new PlanService(session.context(options)).settle("", id, undo));
+    return session.print(options, new PlanRecoveryService(session.context(options)).recover("", id, undo));
   }
 }

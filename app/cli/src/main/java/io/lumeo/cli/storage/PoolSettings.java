@@ -1,7 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Size;
-import io.lumeo.service.pool.PoolChange;
+import io.lumeo.service.pool.PoolUpdateRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -97,8 +97,8 @@ public final class PoolSettings {
   }
 
   /// The requested change.
-  public PoolChange change() {
-    return new PoolChange(
+  public PoolUpdateRequest change() {
+    return new PoolUpdateRequest(
         null,
         null,
         List.of(),

@@ -9,8 +9,8 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.snapshot.NewSnapshot;
-import io.lumeo.service.snapshot.Rollback;
+import io.lumeo.service.snapshot.SnapshotSpec;
+import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
@@ -79,7 +79,7 @@ final class SnapshotCommands {
     var wanted =
         wanted(words).stream()
             .map(one ->
-                new NewSnapshot(
+                new SnapshotSpec(
                     one.origin().path(), one.name(), store, !inactive, !writable, tags.list()))
             .toList();
     var snapshots = new SnapshotService(session.context(options));
@@ -219,7 +219,7 @@ final class SnapshotCommands {
       throw new StorageException.InvalidArgument("specify either --safety or --no-safety");
     }
     var wanted =
-        new Rollback(
+        new RollbackSpec(
             to == null ? address : new StorageAddress(address.system(), to.path()),
             to == null ? null : address.path(),
             consume ? false : null,

@@ -9,8 +9,8 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
-import io.lumeo.service.volume.NewVolume;
-import io.lumeo.service.volume.Resize;
+import io.lumeo.service.volume.VolumeSpec;
+import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
@@ -81,7 +81,7 @@ final class VolumeCommands {
     var pool = address.path().substring(0, Math.max(0, slash));
     var name = address.path().substring(slash + 1);
     var wanted =
-        new NewVolume(
+        new VolumeSpec(
             new StorageAddress(address.system(), pool),
             name,
             size.bytes(),
@@ -269,9 +269,9 @@ final class VolumeCommands {
           boolean noShrink)
       throws StorageSystemException, IOException {
     var wanted =
-        new Resize(
+        new ResizeSpec(
             oneSize(sizeArgument, sizeOption),
-            noShrink ? Resize.Direction.GROW : Resize.Direction.EITHER,
+            noShrink ? ResizeSpec.Direction.GROW : ResizeSpec.Direction.EITHER,
             volumeOnly ? false : null,
             false);
     return session.print(options, volumes(options).resize(VolumeLookup.any(address), wanted));

@@ -7,7 +7,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.inventory.VolumeLister;
-import io.lumeo.service.inventory.VolumeRow;
+import io.lumeo.service.inventory.VolumeListRow;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -55,7 +55,7 @@ final class VolumeListing {
       if (address != null) {
         words.add(address.toString());
       }
-      words.addAll(options.selector().words());
+      words.addAll(options.selector().arguments());
       var line =
           "there are no volumes, only snapshots or copies (%d); list them with: %s"
               .formatted(listed.snapshotCount(), PlanText.command(words));
@@ -72,8 +72,8 @@ final class VolumeListing {
   void printTrash(@Nullable StorageAddress address, boolean exact) throws StorageSystemException, IOException {
     var columns =
         columns(
-            Column.text("UNTIL", VolumeRow::until),
-            Column.text("IN THE TRASH AS", VolumeRow::name).ifWide());
+            Column.text("UNTIL", VolumeListRow::until),
+            Column.text("IN THE TRASH AS", VolumeListRow::name).ifWide());
     session
         .printer(options)
         .list(list(address, exact, VolumeNameResolver::isTrashed).volumes().rows(), columns);
@@ -86,20 +86,20 @@ final class VolumeListing {
         .show(new VolumeLister(session.context(options)).show(ref, this::shown));
   }
 
-  private List<Column<VolumeRow>> columns(Column<VolumeRow> time, Column<VolumeRow> last) {
+  private List<Column<VolumeListRow>> columns(Column<VolumeListRow> time, Column<VolumeListRow> last) {
     return List.of(
-        Column.text("NAME", VolumeRow::address),
-        Column.text("KIND", VolumeRow::kind),
+        Column.text("NAME", VolumeListRow::address),
+        Column.text("KIND", VolumeListRow::kind),
         Column.number("SIZE", row -> size(row.sizeBytes())),
         Column.number("MAPPED", row -> size(row.mappedBytes())),
         Column.number("FREES", row -> size(row.exclusiveBytes())),
         Column.text("COUNTED", row -> age(row.countedAt())),
-        Column.text("ORIGIN", VolumeRow::origin),
+        Column.text("ORIGIN", VolumeListRow::origin),
         time,
         last,
-        Column.<VolumeRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
-        Column.text("EXTERNAL ORIGIN", VolumeRow::externalOrigin).ifWide(),
-        Column.text("UUID", VolumeRow::uuid).ifWide());
+        Column.<VolumeListRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
+        Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
+        Column.text("UUID", VolumeListRow::uuid).ifWide());
   }
 
   private String age(@Nullable Instant countedAt) {
@@ -127,7 +127,7 @@ final class VolumeListing {
     return at == null ? null : Instant.ofEpochSecond(at.getEpochSecond());
   }
 
-  private VolumeLister.Result list(
+  private VolumeLister.VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
     var listed = new VolumeLister(session.context(options)).list(address, exact, filter);

@@ -12,7 +12,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.BufferedReader;
@@ -73,14 +73,14 @@ public final class HostFixture {
         name -> Optional.ofNullable(environment.get(name)),
         directory.resolve("lumeo.yaml"),
         directory.resolve("state"),
-        new Connections() {
+        new HostConnector() {
           @Override
           public boolean hasLocalLvm() {
             return hasLvm;
           }
 
           @Override
-          public List<HostSettings> foundSystems() {
+          public List<HostSettings> discoveredSystems() {
             return found;
           }
 
@@ -134,7 +134,7 @@ public final class HostFixture {
       public void arm() {}
 
       @Override
-      public boolean isAsked() {
+      public boolean isRequested() {
         return stopped;
       }
 

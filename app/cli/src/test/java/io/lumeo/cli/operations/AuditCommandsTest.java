@@ -6,10 +6,10 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Executed;
-import io.lumeo.audit.Redaction;
+import io.lumeo.audit.ExecutedCommand;
+import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,26 +44,26 @@ class AuditCommandsTest {
 
   private void write(AuditEntry... more) throws IOException {
     Files.createDirectories(directory.resolve("state"));
-    try (var database = Database.open(directory.resolve("state/state.db"));
+    try (var database = StateDatabase.open(directory.resolve("state/state.db"));
         var log =
             AuditLog.open(
                 new AuditLocation(record, Optional.empty(), 1 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),
-                Redaction.none())) {
+                SecretRedactor.none())) {
       log.append(
           AuditEntry.of("policy:homes", "schedule", "snapshot.create", AuditResult.DONE, "due")
-              .about(List.of("uuid-1"), "abc")
-              .ran(
-                  List.of(new Executed(List.of("lvm", "lvcreate"), 0, Duration.ofMillis(5))),
+              .withTargets(List.of("uuid-1"), "abc")
+              .withCommands(
+                  List.of(new ExecutedCommand(List.of("lvm", "lvcreate"), 0, Duration.ofMillis(5))),
                   Duration.ofMillis(9),
                   Optional.of("b.vg")));
       lumeo.now = lumeo.now.plus(Duration.ofHours(2));
       log.append(AuditEntry.of("agent", "local", "grow.pool", AuditResult.REFUSED, "no room"));
       log.append(
           AuditEntry.of("uid:0", "local", "snapshot.create", AuditResult.DRY_RUN, "asked")
-              .about(List.of("snapshots/a", "uuid-2", "snapshots/b"), ""));
+              .withTargets(List.of("snapshots/a", "uuid-2", "snapshots/b"), ""));
       for (var entry : more) {
         log.append(entry);
       }
@@ -96,8 +96,8 @@ class AuditCommandsTest {
   void aRecordedPathIsNotTakenForAVolumeInAPool() throws IOException {
     write(
         AuditEntry.of("uid:0", "local", "volume.extend", AuditResult.DONE, "asked")
-            .about(List.of("uuid-3"), "")
-            .changed(new TreeMap<>(Map.of("name", "a")), new TreeMap<>()));
+            .withTargets(List.of("uuid-3"), "")
+            .withChanges(new TreeMap<>(Map.of("name", "a")), new TreeMap<>()));
 
     assertThat(numbers("audit list --target snapshots/a")).containsExactly(3L);
     assertThat(numbers("audit list --target vg/a")).containsExactly(4L);

@@ -54,7 +54,7 @@ class ClusterDirectoryTest {
 
     lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(directory, cluster));
 
-    assertThat(PoolDirectories.holdsPool(cluster)).isFalse();
+    assertThat(PoolDirectories.containsPool(cluster)).isFalse();
     assertThat(lumeo.ok("snapshot list %s:".formatted(cluster))).contains("monday");
   }
 }

@@ -7,8 +7,8 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigurationSource;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.ConfigurationLoader;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,9 +126,9 @@ class ConfigurationCommandsTest {
   void anAgentIsToldAndHeard() throws IOException {
     var state = directory.resolve("state");
     Files.createDirectories(state);
-    try (var database = Database.open(state.resolve("state.db"))) {
+    try (var database = StateDatabase.open(state.resolve("state.db"))) {
       var agent =
-          new ConfigurationSource(
+          new ConfigurationLoader(
               new ConfigurationDirectory(file),
               new ConfigurationReader(),
               ConfigurationHistory.open(database, InstantSource.system()));

@@ -3,15 +3,15 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Alerting;
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.AlertEngine;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.service.local.ConfiguredHosts;
-import io.lumeo.state.Database;
+import io.lumeo.service.local.HostResolver;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -200,7 +200,7 @@ class EverydayListsTest {
       throws IOException, InterruptedException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
-    var parts = new ConfiguredHosts(lumeo.surroundings()).agentParts(Watch.factory("1"));
+    var parts = new HostResolver(lumeo.surroundings()).agentParts(AgentMonitoring.factory("1"));
     Agent.open(file, parts).close();
 
     var report = lumeo.run("report", "--config", file.toString());
@@ -224,7 +224,7 @@ class EverydayListsTest {
     var command = "alerts list --config " + directory.resolve("lumeo.yaml");
     var settings =
         new AlertSettings(
-            Rules.defaults(),
+            BuiltInAlertRules.defaults(),
             List.of(),
             new AlertSettings.Routes(List.of(), Map.of()),
             Duration.ofHours(4),
@@ -240,9 +240,9 @@ class EverydayListsTest {
             () -> HostFixture.NOW);
     var labels = Map.of("host", "images", "vg", "vg", "pool", "", "lv", "full");
     Files.createDirectories(directory.resolve("state"));
-    try (var database = Database.open(directory.resolve("state/state.db"))) {
-      new Alerting(database, new Alerting.Setup(settings, List.of(), Map.of()), context, _ -> {})
-          .look(List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
+    try (var database = StateDatabase.open(directory.resolve("state/state.db"))) {
+      new AlertEngine(database, new AlertEngine.Config(settings, List.of(), Map.of()), context, _ -> {})
+          .evaluate(List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
       assertThat(lumeo.ok(command)).contains("95 %");
     }
     var stopped = lumeo.run(command.split(" ", -1));

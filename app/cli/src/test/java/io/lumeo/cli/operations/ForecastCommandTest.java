@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.Redaction;
+import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.forecasts.TuningResults;
+import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,23 +54,23 @@ class ForecastCommandTest {
             .formatted(directory));
     host.fill("pool", "50.00");
     Files.createDirectories(directory.resolve("state"));
-    var key = new SeriesKey("here", uuid("pool"), Measure.DATA_USED);
-    var polls = new ArrayList<Poll>();
+    var key = new SeriesKey("here", uuid("pool"), SeriesMetric.DATA_USED);
+    var polls = new ArrayList<MetricsPoll>();
     for (var hour = 40 * 24; hour >= 0; hour--) {
       polls.add(
-          new Poll(
+          new MetricsPoll(
               lumeo.now.minus(Duration.ofHours(hour)),
               Map.of(key, (400 - hour * 10 / 24.0) * MIB)));
     }
-    try (var database = Database.open(directory.resolve("state/state.db"));
+    try (var database = StateDatabase.open(directory.resolve("state/state.db"));
         var _ =
             AuditLog.open(
                 new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),
-                Redaction.none())) {
-      var samples = Samples.open(database);
+                SecretRedactor.none())) {
+      var samples = TimeSeriesStore.open(database);
       samples.addAll(polls);
       samples.flush();
       samples.rollUp(lumeo.now);
@@ -166,21 +166,21 @@ class ForecastCommandTest {
   @Test
   void theLoadOfAVolumeIsComparedWithWhatItsKindCouldDo() throws IOException {
     lumeo.fails(3, "takes 'lumeo tune layout' once on the host", "forecast --load");
-    var writes = new SeriesKey("here", uuid("volumes", "home"), Measure.WRITE_IOPS);
-    var polls = new ArrayList<Poll>();
+    var writes = new SeriesKey("here", uuid("volumes", "home"), SeriesMetric.WRITE_IOPS);
+    var polls = new ArrayList<MetricsPoll>();
     for (var quarter = 20 * 96; quarter > 0; quarter--) {
       var daysAgo = quarter / 96;
       polls.add(
-          new Poll(
+          new MetricsPoll(
               lumeo.now.minus(Duration.ofMinutes(15L * quarter)),
               Map.of(writes, 800 - daysAgo * 30.0)));
     }
-    try (var database = Database.open(directory.resolve("state/state.db"))) {
-      var samples = Samples.open(database);
+    try (var database = StateDatabase.open(directory.resolve("state/state.db"))) {
+      var samples = TimeSeriesStore.open(database);
       samples.addAll(polls);
       samples.flush();
       samples.rollUp(lumeo.now);
-      TuningResults.open(database)
+      TuningResultStore.open(database)
           .add(
               List.of(
                   couldDo("read-random", "read_iops"), couldDo("overwrite-random", "write_iops")));

@@ -67,7 +67,7 @@ class FoundSystemTest {
   void make() {
     lumeo = new HostFixture(directory, host);
     lumeo.found.add(
-        new HostSettings("rack", new HostSettings.Provided(new RackDriver(), Map.of())));
+        new HostSettings("rack", new HostSettings.DriverLocation(new RackDriver(), Map.of())));
   }
 
   private void configure(String hosts) throws IOException {

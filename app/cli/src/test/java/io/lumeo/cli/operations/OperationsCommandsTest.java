@@ -5,24 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Task;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Redaction;
-import io.lumeo.audit.Verification;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ConfiguredHosts;
-import io.lumeo.state.Database;
+import io.lumeo.service.local.HostResolver;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
@@ -115,7 +115,7 @@ class OperationsCommandsTest {
   private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
-        .statePlace(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
+        .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 
   private List<String> verbs() throws IOException {
@@ -224,14 +224,14 @@ class OperationsCommandsTest {
   @Test
   void besideAnAgentWhatIsDoneByHandIsInItsRecord() throws IOException {
     Files.createDirectories(directory.resolve("state"));
-    try (var agent = Database.open(state());
+    try (var agent = StateDatabase.open(state());
         var record =
             AuditLog.open(
                 new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 agent,
                 () -> Instant.parse("2026-03-01T12:00:00Z"),
                 new Random(1),
-                Redaction.none())) {
+                SecretRedactor.none())) {
       var problems = ProblemStore.open(agent);
       record.append(AuditEntry.of("agent", "local", "agent.start", AuditResult.DONE, ""));
       host.fill("pool", "90.00");
@@ -249,7 +249,7 @@ class OperationsCommandsTest {
               "volume.rename done",
               "agent.stop done");
       assertThat(lumeo.ok("audit verify")).contains("are intact");
-      assertThat(record.verify()).isInstanceOf(Verification.Intact.class);
+      assertThat(record.verify()).isInstanceOf(AuditChainStatus.Intact.class);
       assertThat(problems.all()).as("those are the agent's to say").isEmpty();
     }
     assertThat(host.find("post")).isPresent();
@@ -275,12 +275,12 @@ class OperationsCommandsTest {
   void whatIsMadeByHandNamesItsInstallation() throws Exception {
     var around = lumeo.surroundings();
     var parts =
-        new Agent.Parts(
+        new Agent.Dependencies(
             around.time(),
             around.random(),
-            new ConfiguredHosts(around).ofAgent(),
-            Watch.factory("test"),
-            new Secrets(around.environment()));
+            new HostResolver(around).hostFactory(),
+            AgentMonitoring.factory("test"),
+            new SecretReader(around.environment()));
     Agent.open(directory.resolve("lumeo.yaml"), parts).close();
     lumeo.ok("snapshot create vg/mail by-hand");
     assertThat(host.shape().lines().filter(line -> line.contains("by-hand")))
@@ -405,13 +405,13 @@ class OperationsCommandsTest {
             .map(pool -> String.valueOf(pool.get("uuid")))
             .findFirst()
             .orElseThrow();
-    var key = new SeriesKey("here", uuid, Measure.DATA_USED);
-    try (var database = Database.open(state())) {
-      var samples = Samples.open(database);
+    var key = new SeriesKey("here", uuid, SeriesMetric.DATA_USED);
+    try (var database = StateDatabase.open(state())) {
+      var samples = TimeSeriesStore.open(database);
       for (var minute = 10; minute > 0; minute--) {
         var mib = 400.0 - 20 * minute;
         samples.add(
-            new Poll(lumeo.now.minus(Duration.ofMinutes(minute)), Map.of(key, mib * (1 << 20))));
+            new MetricsPoll(lumeo.now.minus(Duration.ofMinutes(minute)), Map.of(key, mib * (1 << 20))));
       }
       samples.flush();
     }
@@ -510,13 +510,13 @@ class OperationsCommandsTest {
     assertThat(lumeo.fields("policy show homes"))
         .containsEntry("copies", List.of("backup vg1/copies: nothing yet"));
     lumeo.ok("config apply");
-    try (var database = Database.open(state())) {
+    try (var database = StateDatabase.open(state())) {
       var runs = RunHistory.open(database);
-      var task = Task.copy("homes.on.backup");
+      var task = RecurringTask.copy("homes.on.backup");
       runs.handledUpTo(task, "here", HostFixture.NOW);
-      runs.settle(task, "here", Instant.EPOCH, List.of());
+      runs.markHandled(task, "here", Instant.EPOCH, List.of());
       assertThat(lumeo.ok("policy show homes")).contains("backup vg1/copies: here nothing yet");
-      runs.settle(task, "here", HostFixture.NOW.minusSeconds(3600), List.of());
+      runs.markHandled(task, "here", HostFixture.NOW.minusSeconds(3600), List.of());
     }
     assertThat(lumeo.ok("policy show homes"))
         .contains("backup vg1/copies: here up to 2026-03-01T11:00:00Z");
@@ -567,7 +567,7 @@ class OperationsCommandsTest {
         .doesNotContain("autoextend vg/pool")
         .contains("Start the lumeo-agent service");
     lumeo.ok("config apply");
-    try (var _ = Database.open(state())) {
+    try (var _ = StateDatabase.open(state())) {
       assertThat(lumeo.run("doctor").out()).doesNotContain("its volumes total", "lumeo-agent");
     }
     var file = directory.resolve("lumeo.yaml");
@@ -644,7 +644,7 @@ class OperationsCommandsTest {
   @Test
   void anAgentOfThisStateIsNotStartedTwice() throws IOException {
     Files.createDirectories(directory.resolve("state"));
-    try (var _ = Database.open(state())) {
+    try (var _ = StateDatabase.open(state())) {
       lumeo.fails(7, "an agent is already running for this configuration (process ", "agent");
       lumeo.fails(7, "would distort the results", "tune layout --group vg");
     }

@@ -3,17 +3,17 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ConfiguredHosts;
-import io.lumeo.service.local.LocalOperations;
+import io.lumeo.service.local.HostResolver;
+import io.lumeo.service.local.LocalStateSession;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
@@ -208,11 +208,11 @@ class OwnPoolTest {
   void verifyNamesAChangeThatHasNoOutcome() throws IOException {
     var configuration = ConfigurationFile.of(null, lumeo.surroundings()).read();
     try (var workplace =
-        LocalOperations.open(lumeo.surroundings(), Optional.of(configuration), false)) {
+        LocalStateSession.open(lumeo.surroundings(), Optional.of(configuration), false)) {
       var pending =
           workplace.begin(
               AuditEntry.of("uid:0", "local", "volume.delete", AuditResult.DONE, "")
-                  .about(List.of("volumes/web"), ""));
+                  .withTargets(List.of("volumes/web"), ""));
       assertThat(lumeo.ok("audit verify"))
           .contains("without a recorded outcome: record 1 (volume.delete volumes/web by uid:");
 
@@ -317,12 +317,12 @@ class OwnPoolTest {
   void theAgentLetsItGrow() throws Exception {
     write(0, 28, 7);
     var parts =
-        new Agent.Parts(
+        new Agent.Dependencies(
             TimeSource.system(),
             new Random(1),
             this::open,
-            Watch.factory("test"),
-            new Secrets(_ -> Optional.empty()));
+            AgentMonitoring.factory("test"),
+            new SecretReader(_ -> Optional.empty()));
     try (var agent = Agent.open(directory.resolve("lumeo.yaml"), parts)) {
       var running =
           Thread.ofPlatform()
@@ -347,9 +347,9 @@ class OwnPoolTest {
     return Files.readString(directory.resolve("audit.jsonl")).contains("\"grow.pool-data\"");
   }
 
-  private HostSetup open(HostSettings settings, Path state) {
+  private ManagedHost open(HostSettings settings, Path state) {
     try {
-      return new ConfiguredHosts(lumeo.surroundings()).setup(settings, state, false);
+      return new HostResolver(lumeo.surroundings()).setup(settings, state, false);
     } catch (StorageSystemException e) {
       throw new AssertionError(e);
     }

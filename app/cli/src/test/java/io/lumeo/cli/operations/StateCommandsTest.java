@@ -6,10 +6,10 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Redaction;
+import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.rig.PostgresServer;
@@ -57,11 +57,11 @@ class StateCommandsTest {
   private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
-        .statePlace(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
+        .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 
   private void note(String reason) throws IOException {
-    try (var database = Database.open(state());
+    try (var database = StateDatabase.open(state());
         var log =
             AuditLog.open(
                 new AuditLocation(
@@ -71,7 +71,7 @@ class StateCommandsTest {
                 database,
                 () -> lumeo.now,
                 new Random(1),
-                Redaction.none())) {
+                SecretRedactor.none())) {
       log.append(AuditEntry.of("agent", "local", "grow.pool", AuditResult.DONE, reason));
     }
   }
@@ -131,7 +131,7 @@ class StateCommandsTest {
     for (var bad : List.of("damaged.zip", "other.zip")) {
       lumeo.fails(1, bad, "state restore --yes " + directory.resolve(bad));
     }
-    try (var _ = Database.open(state())) {
+    try (var _ = StateDatabase.open(state())) {
       lumeo.fails(7, "in use by process", "state restore --yes " + archive);
     }
     assertThat(reasons()).containsExactly("before");

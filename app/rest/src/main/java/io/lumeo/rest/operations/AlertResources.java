@@ -2,10 +2,10 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertFix;
-import io.lumeo.alerts.KnownAlert;
+import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
-import io.lumeo.alerts.Status;
+import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
@@ -17,7 +17,7 @@ import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.SilenceRequest;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
@@ -26,7 +26,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for alerts and silences.
-public record AlertResources(MonitoringService monitoring, ServedSystems systems)
+public record AlertResources(MonitoringService monitoring, SystemRegistry systems)
     implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
 
@@ -73,7 +73,7 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
       ProblemView problem,
       Alert.Phase state,
       Severity severity,
-      Status status,
+      DisplayStatus status,
       String system,
       @Nullable String subject,
       String object,
@@ -86,7 +86,7 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
       @Nullable Double value,
       Map<String, String> labels) {
 
-    public static AlertView of(KnownAlert known, List<String> commandOptions) {
+    public static AlertView of(AlertDetails known, List<String> commandOptions) {
       var alert = known.alert();
       return new AlertView(
           alert.fingerprint(),

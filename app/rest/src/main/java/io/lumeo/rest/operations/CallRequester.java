@@ -1,41 +1,41 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ProgressScope;
-import io.lumeo.service.Requester;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.service.server.ServerContext;
+import io.lumeo.service.UserInteraction;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
 import java.util.Optional;
 
 /// Connects a service to an HTTP request. The request itself is the confirmation.
 public record CallRequester(RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
-    implements Requester {
-  static ServerContext context(ServedSystems systems, RequestContext call) throws StorageException {
+    implements UserInteraction {
+  static ServerServiceContext context(SystemRegistry systems, RequestContext call) throws StorageException {
     var requester =
         new CallRequester(call, call.flag(ApiRoute.DRY_RUN), call.number(ChangeResources.SEQUENCE));
-    return new ServerContext(systems, author(call.caller()), requester, Optional.empty());
+    return new ServerServiceContext(systems, author(call.caller()), requester, Optional.empty());
   }
 
   @Override
-  public ProgressScope progress(Activity activity) {
+  public ProgressScope progress(ProgressKind activity) {
     return new CallProgress(call);
   }
 
   @Override
-  public void audited(boolean isAudited) {
+  public void setAudited(boolean isAudited) {
     call.markRecorded(isAudited);
   }
 
   @Override
-  public void applying(String plan) {
+  public void onApply(String plan) {
     call.linkPlan(plan);
   }
 
@@ -52,8 +52,8 @@ public record CallRequester(RequestContext call, boolean dryRun, Optional<Long> 
     }
   }
 
-  static Author author(CallerIdentity caller) {
-    return Author.byHand(actor(caller), caller.name(), caller.from());
+  static ChangeAuthor author(CallerIdentity caller) {
+    return ChangeAuthor.manual(actor(caller), caller.name(), caller.from());
   }
 
   /// The caller, as the audit record names it.

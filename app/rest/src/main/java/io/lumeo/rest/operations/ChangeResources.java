@@ -18,15 +18,15 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
-import io.lumeo.service.pool.PoolChange;
+import io.lumeo.service.pool.PoolUpdateRequest;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.service.snapshot.NewSnapshot;
-import io.lumeo.service.snapshot.Rollback;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.snapshot.SnapshotSpec;
+import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.service.volume.NewClone;
-import io.lumeo.service.volume.NewVolume;
-import io.lumeo.service.volume.Resize;
+import io.lumeo.service.volume.CloneSpec;
+import io.lumeo.service.volume.VolumeSpec;
+import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeService;
@@ -48,7 +48,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The resources that change pools, volumes, snapshots and the trash of any system.
-record ChangeResources(ServedSystems systems) implements ResourceGroup {
+record ChangeResources(SystemRegistry systems) implements ResourceGroup {
   private static final String VOLUMES = SYSTEM + "/volumes";
   private static final String VOLUME = VOLUMES + "/{volume}";
   private static final String SNAPSHOTS = SYSTEM + "/snapshots";
@@ -109,8 +109,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 SYSTEM + "/pools/{pool}",
                 "extends a pool, or changes its settings",
                 (context, call) ->
-                    new PoolService(context).update(pool(call), call.body(PoolChange.class)))
-            .consumes(BodyType.one(PoolChange.class)),
+                    new PoolService(context).update(pool(call), call.body(PoolUpdateRequest.class)))
+            .consumes(BodyType.one(PoolUpdateRequest.class)),
         change(
                 "POST",
                 SYSTEM + "/pools/{pool}/messages",
@@ -160,7 +160,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     if (wanted.origin() != null) {
       return new VolumeService(context)
           .createClone(
-              new NewClone(
+              new CloneSpec(
                   address(call, wanted.origin()),
                   wanted.name(),
                   true,
@@ -175,11 +175,11 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     }
     var pool =
         wanted.pool() == null
-            ? onlyPool(systems.member(call.pathParam("system")).seen()).uuid()
+            ? onlyPool(systems.member(call.pathParam("system")).requireInventory()).uuid()
             : wanted.pool();
     return new VolumeService(context)
         .create(
-            new NewVolume(
+            new VolumeSpec(
                 address(call, pool),
                 wanted.name(),
                 requireNonNull(wanted.sizeBytes()),
@@ -218,13 +218,13 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private ChangeReport snapshots(ServiceContext context, RequestContext call)
       throws StorageSystemException, IOException {
     var tree = Json.read(call.body().bytes());
-    var snapshots = new ArrayList<NewSnapshot>();
+    var snapshots = new ArrayList<SnapshotSpec>();
     for (var wanted :
         JsonRecordMapper.listFromTree(
             tree instanceof List<?> ? tree : Collections.singletonList(tree),
             SnapshotRequest.class)) {
       snapshots.add(
-          new NewSnapshot(
+          new SnapshotSpec(
               wanted.origin(),
               wanted.name(),
               store(wanted),
@@ -254,9 +254,9 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     }
     if (wanted.sizeBytes() != null) {
       var direction =
-          Boolean.TRUE.equals(wanted.shrink()) ? Resize.Direction.SHRINK : Resize.Direction.GROW;
+          Boolean.TRUE.equals(wanted.shrink()) ? ResizeSpec.Direction.SHRINK : ResizeSpec.Direction.GROW;
       var size = new SizeChange(0, wanted.sizeBytes());
-      return volumes.resize(ref(call), new Resize(size, direction, wanted.growFileSystem(), true));
+      return volumes.resize(ref(call), new ResizeSpec(size, direction, wanted.growFileSystem(), true));
     }
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
@@ -287,7 +287,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     var wanted = call.body(RestoreRequest.class);
     return new SnapshotService(context)
         .rollBack(
-            new Rollback(
+            new RollbackSpec(
                 address(call, wanted.snapshot()),
                 call.pathParam("volume"),
                 wanted.keepSnapshot(),

@@ -13,9 +13,9 @@ import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for a cluster's status and nodes. Changes return immediately; the status shows
 /// their progress.
-record ClusterResources(ServedSystems systems) implements ResourceGroup {
+record ClusterResources(SystemRegistry systems) implements ResourceGroup {
   private static final String CLUSTER = SYSTEM + "/cluster";
   private static final String NODES = SYSTEM + "/nodes";
   private static final String NODE = NODES + "/{node}";
@@ -115,6 +115,6 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
 
   private ClusterService cluster(RequestContext call) throws StorageSystemException, IOException {
     return new ClusterService(
-        ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system")));
+        SelectedCluster.of(CallRequester.context(systems, call), call.pathParam("system")));
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
@@ -11,7 +11,7 @@ import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.ConfigurationService.ConfigurationView;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The text may contain secret URLs, so only administrators can read it. All users can read diffs,
 /// with secrets masked.
-record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
+record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
   private static final String CONFIGURATION = "/api/v1/configuration";
   private static final String VERSIONS = CONFIGURATION + "/versions";
   private static final String VERSION = VERSIONS + "/{version}";
@@ -45,7 +45,7 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
         ApiRoute.of("POST", CONFIGURATION + "/check", "validates a configuration", this::check)
             .readOnly()
             .consumes(BodyType.one(CheckRequest.class))
-            .produces(BodyType.many(Mistake.class)),
+            .produces(BodyType.many(ConfigError.class)),
         ApiRoute.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
             .produces(BodyType.many(VersionView.class)),
         ApiRoute.of("GET", VERSION, "returns a configuration version", this::version)

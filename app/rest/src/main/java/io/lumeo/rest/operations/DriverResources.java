@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.CallerIdentity;
@@ -9,13 +9,13 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.service.client.DriverBodies.Details;
-import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
-import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
+import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
+import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
+import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.server.RemoteDriverService;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.service.server.ServerContext;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -35,10 +35,10 @@ final class DriverResources implements ResourceGroup {
   private static final String INVENTORY = SystemResources.SYSTEM + "/inventory";
   private static final String PLANS = SystemResources.SYSTEM + "/plans";
 
-  private final ServedSystems systems;
+  private final SystemRegistry systems;
   private final RemoteDriverService driver;
 
-  DriverResources(ServedSystems systems) {
+  DriverResources(SystemRegistry systems) {
     this.systems = systems;
     this.driver = new RemoteDriverService(systems);
   }
@@ -54,7 +54,7 @@ final class DriverResources implements ResourceGroup {
                     INVENTORY + "/{uuid}",
                     "returns the driver-specific details of a pool or volume",
                     call -> ApiResponse.ok(driver.details(system(call), call.pathParam("uuid"))))
-                .produces(BodyType.one(Details.class)),
+                .produces(BodyType.one(DriverDetails.class)),
             ApiRoute.of(
                     "GET",
                     INVENTORY + "/{uuid}/unmodified",
@@ -100,7 +100,7 @@ final class DriverResources implements ResourceGroup {
   /// The client has already enforced the owner's rules.
   private ApiResponse apply(RequestContext call) throws StorageSystemException, IOException {
     var context =
-        new ServerContext(
+        new ServerServiceContext(
             systems,
             author(call),
             new CallRequester(call, false, Optional.empty()),
@@ -110,10 +110,10 @@ final class DriverResources implements ResourceGroup {
   }
 
   /// The actor is always the authenticated caller; the reason names the user that it acts for.
-  private static Author author(RequestContext call) {
+  private static ChangeAuthor author(RequestContext call) {
     var caller = CallRequester.author(call.caller());
     return claim(call, "reason")
-        .map(reason -> new Author(caller.actor(), caller.source(), "on behalf of " + reason))
+        .map(reason -> new ChangeAuthor(caller.actor(), caller.source(), "on behalf of " + reason))
         .orElse(caller);
   }
 
@@ -125,7 +125,7 @@ final class DriverResources implements ResourceGroup {
 
   private ApiResponse settle(RequestContext call, boolean finish) throws StorageSystemException, IOException {
     return ApiResponse.ok(
-        driver.settle(
+        driver.recover(
             CallRequester.context(systems, call), system(call), call.pathParam("plan"), finish));
   }
 

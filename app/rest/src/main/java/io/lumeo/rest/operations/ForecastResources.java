@@ -1,12 +1,12 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.forecast.ForecastView;
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.forecasts.Measure;
+import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
@@ -16,10 +16,10 @@ import io.lumeo.problem.Severity;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.service.server.ManagedSystems;
-import io.lumeo.service.server.Member;
+import io.lumeo.service.server.RegisteredSystem;
 import io.lumeo.service.server.MonitoringService;
-import io.lumeo.service.server.MonitoringService.Series;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.MonitoringService.TimeSeriesView;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.io.IOException;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the overview, forecasts and time series.
 record ForecastResources(
-    ManagedSystems managed, ServedSystems systems, MonitoringService monitoring, String version)
+    ManagedSystems managed, SystemRegistry systems, MonitoringService monitoring, String version)
     implements ResourceGroup {
   private static final int USUAL_POINTS = 300;
   private static final int MOST_POINTS = 2000;
@@ -58,7 +58,7 @@ record ForecastResources(
             .queryParam("from", "string")
             .queryParam("to", "string")
             .queryParam("points", "integer")
-            .produces(BodyType.one(Series.class)));
+            .produces(BodyType.one(TimeSeriesView.class)));
   }
 
   // --- overview
@@ -69,7 +69,7 @@ record ForecastResources(
   /// @param needs the problems that require action, worst first
   /// @param earliestFull the resource that fills first, if any
   public record Overview(
-      Status status,
+      DisplayStatus status,
       List<Need> needs,
       Capacity capacity,
       @Nullable ForecastView earliestFull,
@@ -101,10 +101,10 @@ record ForecastResources(
           alert);
     }
 
-    static Need of(Member member, StatusBoard.Condition condition, Instant now) {
+    static Need of(RegisteredSystem member, HealthOverview.Condition condition, Instant now) {
       var doctor = member.commandTarget().applyTo(RemedyAction.DIAGNOSE.of()).command();
       return new Need(
-          condition.status() == Status.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
+          condition.status() == DisplayStatus.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
           "%s on %s is not healthy".formatted(condition.object(), member.name()),
           condition.reason(),
           member.name(),
@@ -127,7 +127,7 @@ record ForecastResources(
     var statuses = systems.statuses();
     var status = statuses.overall();
     monitoring.alerts().stream()
-        .filter(known -> known.status() != Status.OK && known.silence().isEmpty())
+        .filter(known -> known.status() != DisplayStatus.OK && known.silence().isEmpty())
         .map(known -> AlertView.of(known, monitoring.commandOptions()))
         .map(Need::of)
         .forEach(needs::add);
@@ -206,13 +206,13 @@ record ForecastResources(
   private ApiResponse series(RequestContext call) throws IOException {
     var system = wanted(call, "system");
     var uuid = monitoring.uuidOf(system, wanted(call, "object"));
-    var measure = call.enumParam("measure", Measure.class, "invalid measure '%s': expected one of %s");
+    var measure = call.enumParam("measure", SeriesMetric.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
     return ApiResponse.ok(
-        monitoring.series(system, uuid, measure.orElse(Measure.DATA_USED), from, to, points(call)));
+        monitoring.series(system, uuid, measure.orElse(SeriesMetric.DATA_USED), from, to, points(call)));
   }
 
   private static String wanted(RequestContext call, String name) throws StorageException {

@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationStatus.State;
-import io.lumeo.agent.migration.Migrator;
+import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
@@ -15,7 +15,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
 import io.lumeo.service.server.ManagedSystems;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class MigrationResources implements ResourceGroup {
   private static final int LONGEST_WAIT_SECONDS = 3600;
 
   private final ManagedSystems managed;
-  private final ServedSystems systems;
+  private final SystemRegistry systems;
 
   /// Keyed by migration ID. A status is read once per poll of the source host, so that viewers
   /// cause no load.
@@ -52,9 +52,9 @@ final class MigrationResources implements ResourceGroup {
   /// The ids of the migrations that requests are finishing, one for each request.
   private final Queue<String> finishing = new ConcurrentLinkedQueue<>();
 
-  private record Known(Migration migration, PollResult poll, MigrationStatus status) {}
+  private record Known(VolumeMigration migration, PollResult poll, MigrationStatus status) {}
 
-  MigrationResources(ManagedSystems managed, ServedSystems systems) {
+  MigrationResources(ManagedSystems managed, SystemRegistry systems) {
     this.managed = managed;
     this.systems = systems;
   }
@@ -107,7 +107,7 @@ final class MigrationResources implements ResourceGroup {
 
   private ApiResponse list(RequestContext call) throws IOException {
     var all = new ArrayList<MigrationStatus>();
-    for (var migration : Migration.allOf(managed.configuration())) {
+    for (var migration : VolumeMigration.allOf(managed.configuration())) {
       all.add(status(call, migration));
     }
     known.keySet().retainAll(managed.configuration().policyIds());
@@ -118,11 +118,11 @@ final class MigrationResources implements ResourceGroup {
     return ApiResponse.ok(status(call, find(call)));
   }
 
-  private Migration find(RequestContext call) throws StorageSystemException {
-    return Migration.withId(managed.configuration(), call.pathParam("migration"));
+  private VolumeMigration find(RequestContext call) throws StorageSystemException {
+    return VolumeMigration.withId(managed.configuration(), call.pathParam("migration"));
   }
 
-  private MigrationStatus status(RequestContext call, Migration migration) throws IOException {
+  private MigrationStatus status(RequestContext call, VolumeMigration migration) throws IOException {
     if (finishing.contains(migration.id())) {
       return MigrationStatus.of(migration, State.FINISHING);
     }
@@ -130,10 +130,10 @@ final class MigrationResources implements ResourceGroup {
     var poll =
         managed.members().stream()
             .filter(member -> member.name().equals(source))
-            .flatMap(member -> member.look().stream())
+            .flatMap(member -> member.lastPoll().stream())
             .findFirst()
             .orElse(null);
-    if (!(poll instanceof PollResult.Seen)) {
+    if (!(poll instanceof PollResult.Success)) {
       return MigrationStatus.of(migration, State.UNKNOWN);
     }
     var last = known.get(migration.id());
@@ -144,7 +144,7 @@ final class MigrationResources implements ResourceGroup {
     return last.status();
   }
 
-  private MigrationStatus look(RequestContext call, Migration migration) throws IOException {
+  private MigrationStatus look(RequestContext call, VolumeMigration migration) throws IOException {
     try {
       return service(call).status(migration);
     } catch (StorageSystemException _) {
@@ -156,7 +156,7 @@ final class MigrationResources implements ResourceGroup {
     var wanted = call.body(MigrationRequest.class);
     var volume = new StorageAddress(managed.member(wanted.system()).name(), wanted.volume());
     var target =
-        new Migrator.Target(
+        new VolumeMigrator.Target(
             managed.member(wanted.to()).settings(),
             Optional.empty(),
             Optional.ofNullable(wanted.pool()),
@@ -193,7 +193,7 @@ final class MigrationResources implements ResourceGroup {
         : ApiResponse.ok(cancelled);
   }
 
-  private static ApiResponse would(String verb, Migration migration, String summary) {
+  private static ApiResponse would(String verb, VolumeMigration migration, String summary) {
     return ApiResponse.ok(
         new RunView(
             migration.source().host().text(),

@@ -15,10 +15,10 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.service.cluster.AccessKeyService;
-import io.lumeo.service.cluster.ChosenCluster;
-import io.lumeo.service.cluster.ObjectService;
-import io.lumeo.service.cluster.ObjectService.BucketView;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.cluster.SelectedCluster;
+import io.lumeo.service.cluster.ObjectStorageService;
+import io.lumeo.service.cluster.ObjectStorageService.BucketView;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +31,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the S3 buckets, files and access keys of a cluster.
-record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
+record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
   private static final String BUCKETS = SYSTEM + "/s3-buckets";
   private static final String FILES = SYSTEM + "/files";
   private static final String KEYS = SYSTEM + "/keys";
@@ -155,7 +155,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
         .withHeader("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
   }
 
-  private static void send(ObjectService objects, FileVersion file, OutputStream out)
+  private static void send(ObjectStorageService objects, FileVersion file, OutputStream out)
       throws IOException {
     try {
       objects.download(file, out);
@@ -204,15 +204,15 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     return ApiResponse.noContent();
   }
 
-  private ObjectService objects(RequestContext call) throws StorageSystemException, IOException {
-    return new ObjectService(cluster(call));
+  private ObjectStorageService objects(RequestContext call) throws StorageSystemException, IOException {
+    return new ObjectStorageService(cluster(call));
   }
 
   private AccessKeyService keys(RequestContext call) throws StorageSystemException, IOException {
     return new AccessKeyService(cluster(call));
   }
 
-  private ChosenCluster cluster(RequestContext call) throws StorageSystemException, IOException {
-    return ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system"));
+  private SelectedCluster cluster(RequestContext call) throws StorageSystemException, IOException {
+    return SelectedCluster.of(CallRequester.context(systems, call), call.pathParam("system"));
   }
 }

@@ -12,7 +12,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes that add, change and remove policies by editing the configuration.
-record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
+record PolicyChangeResources(SystemRegistry systems, PolicyResources policies)
     implements ResourceGroup {
   @Override
   public List<ApiRoute> routes() {
@@ -67,7 +67,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
   }
 
   private PolicyService service(RequestContext call, @Nullable String system) throws IOException {
-    return new PolicyService(CallRequester.context(systems, call).on(Optional.ofNullable(system)));
+    return new PolicyService(CallRequester.context(systems, call).withHost(Optional.ofNullable(system)));
   }
 
   private static List<StorageAddress> volumes(PolicyRequest wanted) throws StorageException {

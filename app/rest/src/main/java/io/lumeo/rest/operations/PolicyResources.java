@@ -7,16 +7,16 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.configuration.settings.Selector;
+import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
-import io.lumeo.policies.Bucket;
+import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.RetentionCalendar;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.policies.Timetable;
+import io.lumeo.policies.JobSchedule;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.PolicyView.CopyView;
@@ -24,7 +24,7 @@ import io.lumeo.rest.operations.PolicyView.RetentionView;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.ManagedSystems;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for policies, their runs, retention and growth.
-record PolicyResources(ManagedSystems managed, ServedSystems systems) implements ResourceGroup {
+record PolicyResources(ManagedSystems managed, SystemRegistry systems) implements ResourceGroup {
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
 
@@ -102,15 +102,15 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
         settings.timetable().zone().getId(),
         settings.timetable().jitter().toSeconds(),
         new RetentionView(
-            rules.count(Bucket.HOUR),
-            rules.count(Bucket.DAY),
-            rules.count(Bucket.WEEK),
-            rules.count(Bucket.MONTH),
-            rules.count(Bucket.QUARTER),
-            rules.count(Bucket.YEAR),
+            rules.count(RetentionPeriod.HOUR),
+            rules.count(RetentionPeriod.DAY),
+            rules.count(RetentionPeriod.WEEK),
+            rules.count(RetentionPeriod.MONTH),
+            rules.count(RetentionPeriod.QUARTER),
+            rules.count(RetentionPeriod.YEAR),
             rules.last(),
             rules.minimum()),
-        settings.volumes().stream().map(Selector::toString).toList(),
+        settings.volumes().stream().map(VolumeSelector::toString).toList(),
         selected(terms),
         status.lastRun(),
         copies(terms, status),
@@ -168,7 +168,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
       var timetable = timetable(wanted);
       var calendar =
           RetentionCalendar.of(
-              timetable, retention(wanted.retention()).in(timetable.zone()), managed.now(), days);
+              timetable, retention(wanted.retention()).withZone(timetable.zone()), managed.now(), days);
       return ApiResponse.ok(
           new PreviewView(
               NextRun.of("preview", timetable, managed.now(), RUNS_SHOWN),
@@ -179,9 +179,9 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     }
   }
 
-  private static Timetable timetable(PreviewRequest wanted) {
+  private static JobSchedule timetable(PreviewRequest wanted) {
     var jitter = wanted.jitterSeconds() == null ? 0 : wanted.jitterSeconds();
-    return new Timetable(
+    return new JobSchedule(
         "preview",
         CronSchedule.parse(wanted.schedule(), "preview"),
         ZoneId.of(wanted.zone() == null ? "UTC" : wanted.zone()),
@@ -192,15 +192,15 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   private static RetentionPolicy retention(@Nullable RetentionView wanted) {
 
     if (wanted == null) {
-      return RetentionPolicy.standard("preview");
+      return RetentionPolicy.defaults("preview");
     }
-    var buckets = new EnumMap<Bucket, Integer>(Bucket.class);
-    put(buckets, Bucket.HOUR, wanted.hourly());
-    put(buckets, Bucket.DAY, wanted.daily());
-    put(buckets, Bucket.WEEK, wanted.weekly());
-    put(buckets, Bucket.MONTH, wanted.monthly());
-    put(buckets, Bucket.QUARTER, wanted.quarterly());
-    put(buckets, Bucket.YEAR, wanted.yearly());
+    var buckets = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
+    put(buckets, RetentionPeriod.HOUR, wanted.hourly());
+    put(buckets, RetentionPeriod.DAY, wanted.daily());
+    put(buckets, RetentionPeriod.WEEK, wanted.weekly());
+    put(buckets, RetentionPeriod.MONTH, wanted.monthly());
+    put(buckets, RetentionPeriod.QUARTER, wanted.quarterly());
+    put(buckets, RetentionPeriod.YEAR, wanted.yearly());
     var last = wanted.last() == null ? 0 : count("last", wanted.last());
     var minimum = wanted.minKeep() == null ? 2 : count("minKeep", wanted.minKeep());
     var kept = last + minimum + buckets.values().stream().mapToInt(count -> count).sum();
@@ -216,9 +216,9 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
         kept + 1);
   }
 
-  private static void put(Map<Bucket, Integer> buckets, Bucket bucket, @Nullable Integer count) {
+  private static void put(Map<RetentionPeriod, Integer> buckets, RetentionPeriod bucket, @Nullable Integer count) {
     if (count != null && count != 0) {
-      buckets.put(bucket, count(bucket.adverb(), count));
+      buckets.put(bucket, count(bucket.configKey(), count));
     }
   }
 
@@ -274,7 +274,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   private ApiResponse retention(RequestContext call) throws StorageSystemException, IOException {
 
     var wanted = call.query("policy");
-    var runs = new PolicyRunService(CallRequester.context(systems, call).on(call.query("system")));
+    var runs = new PolicyRunService(CallRequester.context(systems, call).withHost(call.query("system")));
     var lines =
         runs.retention(wanted.orElse(null)).rows().stream()
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))
@@ -311,7 +311,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     return ApiResponse.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
   }
 
-  private static GrowthView view(PolicyRunService.Growth growth) {
+  private static GrowthView view(PolicyRunService.GrowthStatus growth) {
     var item = growth.item();
     var explained = growth.explanation();
     return new GrowthView(
@@ -322,7 +322,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
         item.facts().usage().usedBytes(),
         item.facts().usage().sizeBytes(),
         item.rule().thresholdPercent(),
-        item.rule().step().words(),
+        item.rule().step().format(),
         item.rule().maximumBytes(),
         explained.decision(),
         explained.reason(),

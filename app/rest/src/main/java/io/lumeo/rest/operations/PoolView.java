@@ -1,8 +1,8 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
-import io.lumeo.alerts.Thresholds;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -48,18 +48,18 @@ public record PoolView(
     List<String> tags,
     HealthStatus.State health,
     String healthReason,
-    Status status,
-    @Nullable Thresholds thresholds,
-    @Nullable Thresholds metadataThresholds,
+    DisplayStatus status,
+    @Nullable UsageThresholds thresholds,
+    @Nullable UsageThresholds metadataThresholds,
     List<StorageCapability> capabilities,
     Pool.@Nullable Options options,
     List<VolumeOption> volumeOptions) {
 
-  static List<PoolView> of(Inventory inventory, StatusBoard statuses, RemedyTarget commands) {
+  static List<PoolView> of(Inventory inventory, HealthOverview statuses, RemedyTarget commands) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
   }
 
-  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses, RemedyTarget commands) {
+  static PoolView of(Inventory inventory, Pool pool, HealthOverview statuses, RemedyTarget commands) {
     var metadata = pool.metadata();
     var volumes = inventory.volumesStoredIn(pool);
     return new PoolView(

@@ -1,11 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.watch.MadeReport;
+import io.lumeo.agent.watch.GeneratedReport;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Verification;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
@@ -100,7 +100,7 @@ public final class RecordResources implements ResourceGroup {
           entry.source(),
           entry.verb(),
           nameIn(entry),
-          entry.result().word(),
+          entry.result().label(),
           entry.message(),
           entry.before(),
           entry.after(),
@@ -156,13 +156,13 @@ public final class RecordResources implements ResourceGroup {
   private ApiResponse verify() throws IOException {
     return ApiResponse.ok(
         switch (monitoring.verifyAudit()) {
-          case Verification.Intact intact ->
+          case AuditChainStatus.Intact intact ->
               new VerificationView(
                   true,
                   intact.records(),
                   null,
                   intact.withoutOutcome().stream().map(AuditView::of).toList());
-          case Verification.Broken broken ->
+          case AuditChainStatus.Broken broken ->
               new VerificationView(false, broken.line(), broken.toString(), List.of());
         });
   }
@@ -173,7 +173,7 @@ public final class RecordResources implements ResourceGroup {
   ///
   /// @param from the start of the reporting period
   public record ReportView(String id, String title, Instant from, Instant to, Instant createdAt) {
-    static ReportView of(MadeReport report) {
+    static ReportView of(GeneratedReport report) {
       return new ReportView(report.id(), report.report(), report.from(), report.at(), report.at());
     }
   }
@@ -204,7 +204,7 @@ public final class RecordResources implements ResourceGroup {
   }
 
   /// One at a time: a report reads the history of everything.
-  private synchronized MadeReport make(Optional<String> name, Duration period) throws IOException {
+  private synchronized GeneratedReport make(Optional<String> name, Duration period) throws IOException {
     return Workers.call(() -> monitoring.createReport(name, period));
   }
 

@@ -5,7 +5,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.ManagedSystems;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.ServedPoolService;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.SystemRegistry;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -16,7 +16,7 @@ public final class Resources {
   /// The tree `/api/v1/systems`. It needs no agent and no state, so every server has it.
   ///
   /// @param pool that the server serves
-  public static ResourceGroup ofStorage(ServedSystems systems, Optional<? extends PoolHandle> pool) {
+  public static ResourceGroup ofStorage(SystemRegistry systems, Optional<? extends PoolHandle> pool) {
     var all =
         join(
             new SystemResources(systems),
@@ -35,7 +35,7 @@ public final class Resources {
   ///
   /// @param version the Lumeo version
   public static ResourceGroup ofAgent(
-      ManagedSystems managed, ServedSystems systems, String version) {
+      ManagedSystems managed, SystemRegistry systems, String version) {
     var policies = new PolicyResources(managed, systems);
     var monitoring = new MonitoringService(managed);
     return join(

@@ -30,7 +30,7 @@ public record RunView(
     var result =
         switch (done.status()) {
           case DONE -> Result.DONE;
-          case PLANNED, WOULD, UP_TO_DATE -> Result.WOULD;
+          case PLANNED, DRY_RUN, UP_TO_DATE -> Result.WOULD;
           case REFUSED, SKIPPED -> Result.REFUSED;
           case FAILED -> Result.FAILED;
         };

@@ -13,9 +13,9 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.backup.CopyDestination;
-import io.lumeo.service.backup.CopyService;
-import io.lumeo.service.server.ServedSystems;
-import io.lumeo.service.snapshot.RestoreService;
+import io.lumeo.service.backup.SnapshotCopyService;
+import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.snapshot.SnapshotRestoreService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -37,12 +37,12 @@ final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
   private static final String BYTES = "application/octet-stream";
   private static final int LONGEST_PATH = 4095;
-  private final ServedSystems systems;
+  private final SystemRegistry systems;
 
   /// The volume and target pool of each running copy: two would write to the same partial copy.
   private final Set<String> copying = ConcurrentHashMap.newKeySet();
 
-  SnapshotResources(ServedSystems systems) {
+  SnapshotResources(SystemRegistry systems) {
 
     this.systems = systems;
   }
@@ -128,12 +128,12 @@ final class SnapshotResources implements ResourceGroup {
   }
 
   private ApiResponse copy(RequestContext call) throws StorageSystemException, IOException {
-    var copies = new CopyService(context(call), copying);
+    var copies = new SnapshotCopyService(context(call), copying);
     return answer("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
   }
 
   private ApiResponse compare(RequestContext call) throws StorageSystemException, IOException {
-    var copies = new CopyService(context(call), copying);
+    var copies = new SnapshotCopyService(context(call), copying);
     return answer("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
@@ -148,7 +148,7 @@ final class SnapshotResources implements ResourceGroup {
 
     var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();
     try {
-      new RestoreService(context(call)).download(ref(call).address(), path, file);
+      new SnapshotRestoreService(context(call)).download(ref(call).address(), path, file);
       var content = Files.newInputStream(file); // stays readable when the file is deleted
       var name = URLEncoder.encode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
       return ApiResponse.streaming(

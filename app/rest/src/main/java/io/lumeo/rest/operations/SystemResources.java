@@ -7,10 +7,10 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.service.client.DriverBodies.UsageRequest;
-import io.lumeo.service.client.DriverBodies.UsageView;
-import io.lumeo.service.server.Member;
-import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
+import io.lumeo.service.client.RemoteDriverMessages.UsageView;
+import io.lumeo.service.server.RegisteredSystem;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// The resources that show systems and their pools, volumes, snapshots and trash.
-record SystemResources(ServedSystems systems) implements ResourceGroup {
+record SystemResources(SystemRegistry systems) implements ResourceGroup {
   static final String SYSTEM = "/api/v1/systems/{system}";
 
   private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
@@ -122,7 +122,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
 
   private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.seen();
+    var seen = member.requireInventory();
     var pool = new VolumeNameResolver(seen).pool(call.pathParam("pool"));
     return ApiResponse.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
   }
@@ -157,7 +157,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
 
   private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.seen();
+    var seen = member.requireInventory();
     var volume = ref(call).resolve(new VolumeNameResolver(seen));
     var counts =
         call.flag(USAGE)
@@ -179,7 +179,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
 
   private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.seen();
+    var seen = member.requireInventory();
     var wanted = call.body(UsageRequest.class).volumes();
     var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
     var bytes = new TreeMap<String, Long>();
@@ -211,7 +211,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     }
   }
 
-  private SystemView view(Member member) {
+  private SystemView view(RegisteredSystem member) {
     return SystemView.of(member, systems.statuses(), systems.isServed(member));
   }
 

@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
-import io.lumeo.service.server.Member;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.service.server.RegisteredSystem;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
@@ -32,7 +32,7 @@ public record SystemView(
     List<String> commandOptions,
     boolean served,
     State state,
-    Status status,
+    DisplayStatus status,
     @Nullable String problem,
     @Nullable Instant lookedAt,
     int pools,
@@ -50,12 +50,12 @@ public record SystemView(
     UNKNOWN
   }
 
-  public static SystemView of(Member member, StatusBoard statuses, boolean served) {
+  public static SystemView of(RegisteredSystem member, HealthOverview statuses, boolean served) {
     return of(member, member.inventory(), statuses, served);
   }
 
   static SystemView of(
-      Member member, Optional<Inventory> inventory, StatusBoard statuses, boolean served) {
+      RegisteredSystem member, Optional<Inventory> inventory, HealthOverview statuses, boolean served) {
     var space = inventory.map(Inventory::totalSpace).orElse(new SpaceUsage(0, 0));
     var volumes =
         inventory.stream()
@@ -66,15 +66,15 @@ public record SystemView(
     return new SystemView(
         member.name(),
         member.settings().location().kind(),
-        member.settings().location().where(),
+        member.settings().location().displayAddress(),
         member.commandOptions(),
         served,
         state(member),
         inventory
             .map(statuses::of)
             .orElse(statuses.of(member.name()))
-            .or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
-        member.look().orElse(null) instanceof PollResult.Missed missed
+            .or(state(member) == State.FAILING ? DisplayStatus.WARNING : DisplayStatus.OK),
+        member.lastPoll().orElse(null) instanceof PollResult.Failure missed
             ? missed.reason()
             : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE_WARNING).orElse(null),
         inventory.map(Inventory::takenAt).orElse(null),
@@ -92,10 +92,10 @@ public record SystemView(
             .toList());
   }
 
-  private static State state(Member member) {
-    return switch (member.look().orElse(null)) {
-      case PollResult.Seen _ -> State.OK;
-      case PollResult.Missed _ -> State.FAILING;
+  private static State state(RegisteredSystem member) {
+    return switch (member.lastPoll().orElse(null)) {
+      case PollResult.Success _ -> State.OK;
+      case PollResult.Failure _ -> State.FAILING;
       case null -> member.isPolled() ? State.UNKNOWN : State.OK;
     };
   }

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.SpaceCounts.Count;
+import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;

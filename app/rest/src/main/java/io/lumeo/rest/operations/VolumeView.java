@@ -1,11 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.SpaceCounts.Count;
+import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.agent.runs.VolumeSelection;
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
-import io.lumeo.alerts.Thresholds;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -74,8 +74,8 @@ public record VolumeView(
     List<StorageCapability> capabilities,
     HealthStatus.State health,
     String healthReason,
-    Status status,
-    @Nullable Thresholds thresholds,
+    DisplayStatus status,
+    @Nullable UsageThresholds thresholds,
     boolean isOurs,
     @Nullable String policy,
     List<String> held,
@@ -92,12 +92,12 @@ public record VolumeView(
   /// Returns a function that creates views of an inventory's volumes.
   public static Function<Volume, VolumeView> in(
       Inventory inventory,
-      StatusBoard statuses,
+      HealthOverview statuses,
       RemedyTarget commands,
       Map<String, Count> counts) {
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
-            .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
+            .collect(Collectors.toMap(RetentionCandidate::uuid, Function.identity()));
     var names = new VolumeNameResolver(inventory);
     return volume ->
         of(
@@ -113,9 +113,9 @@ public record VolumeView(
   private static VolumeView of(
       Inventory inventory,
       Volume volume,
-      @Nullable SnapshotFacts facts,
+      @Nullable RetentionCandidate facts,
       VolumeNameResolver names,
-      StatusBoard statuses,
+      HealthOverview statuses,
       RemedyTarget commands,
       @Nullable Count counted) {
     var fileSystem = volume.fileSystem();

@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.health.RemedyTarget;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PoolViewTest {
-  private static final StatusBoard STATUSES = new StatusBoard(List.of(), List.of());
+  private static final HealthOverview STATUSES = new HealthOverview(List.of(), List.of());
   private static final RemedyTarget DB1 =
       new RemedyTarget(List.of("--host", "db1"), HostShell.LOCAL);
 

@@ -13,17 +13,17 @@ import java.util.Optional;
 public final class Clients {
   private Clients() {}
 
-  public static ServerClient of(RunningServer server, Token token) {
-    return new ServerClient(server, token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
+  public static PoolServerClient of(RunningServer server, OwnerToken token) {
+    return new PoolServerClient(server, token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
   }
 
-  public static StorageSystem remote(ServerClient client, PoolStorageSystem here) {
-    return new RemoteSystem(
+  public static StorageSystem remote(PoolServerClient client, PoolStorageSystem here) {
+    return new RemotePoolSystem(
         here.name(), client, pool -> here.inspectionsThrough(pool, client::open));
   }
 
   public static HealthView health(InetSocketAddress address) throws IOException {
-    return ServerClient.health(address, Timeouts.HANG);
+    return PoolServerClient.health(address, Timeouts.HANG);
   }
 
   public static Optional<RunningServer> find(Path directory, Duration limit) throws IOException {

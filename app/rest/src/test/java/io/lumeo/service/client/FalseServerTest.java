@@ -26,7 +26,7 @@ class FalseServerTest {
 
   @TempDir Path directory;
 
-  private Token token;
+  private OwnerToken token;
 
   private interface Impostor {
     String answer(String request, Socket client) throws IOException;
@@ -34,7 +34,7 @@ class FalseServerTest {
 
   @BeforeEach
   void makeAToken() throws IOException {
-    token = Token.in(directory);
+    token = OwnerToken.readOrCreate(directory);
   }
 
   @Test
@@ -47,7 +47,7 @@ class FalseServerTest {
     assertGetsNothing((_, client) ->
         "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
             .formatted(
-                Token.PROOF,
+                OwnerToken.PROOF,
                 token.proof(
                     "earlier", client.getRemoteSocketAddress(), client.getLocalSocketAddress())));
   }
@@ -61,7 +61,7 @@ class FalseServerTest {
         try (var relay = new Socket(LOOPBACK, server.address().getPort())) {
           relay.getOutputStream().write(request.getBytes(US_ASCII));
           var answer = head(relay);
-          assertThat(answer).containsIgnoringCase(Token.PROOF);
+          assertThat(answer).containsIgnoringCase(OwnerToken.PROOF);
           return answer;
         }
       });
@@ -70,12 +70,12 @@ class FalseServerTest {
 
   @Test
   void theServerOfAnotherDirectoryIsNotShownTheToken(@TempDir Path other) throws Exception {
-    try (var server = start(Token.in(other))) {
+    try (var server = start(OwnerToken.readOrCreate(other))) {
       assertRefused(server.address().getPort());
     }
   }
 
-  private static RestServer start(Token known) throws IOException {
+  private static RestServer start(OwnerToken known) throws IOException {
     return RestServer.builder(new InetSocketAddress(LOOPBACK, 0), known, "test", "0.0").start();
   }
 
@@ -103,8 +103,8 @@ class FalseServerTest {
         .hasMessageContaining("failed authentication");
   }
 
-  private ServerRequests.Response ask(int port) throws IOException {
-    return new ServerRequests(new InetSocketAddress(LOOPBACK, port), token)
+  private PoolServerTransport.Response ask(int port) throws IOException {
+    return new PoolServerTransport(new InetSocketAddress(LOOPBACK, port), token)
         .send("GET", "/api/v1/stats/slow-requests", null, ReadTimeout.of(Duration.ofMinutes(2)));
   }
 

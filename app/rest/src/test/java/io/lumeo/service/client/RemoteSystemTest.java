@@ -77,15 +77,15 @@ class RemoteSystemTest {
   }
 
   /// A client of a server that does what the script says.
-  private RemoteSystem client(Script script) throws IOException {
+  private RemotePoolSystem client(Script script) throws IOException {
     return client(script, Duration.ofMinutes(1));
   }
 
-  private RemoteSystem client(Script script, Duration limit) throws IOException {
+  private RemotePoolSystem client(Script script, Duration limit) throws IOException {
     return client(script, limit, Timeouts.HANG);
   }
 
-  private RemoteSystem client(Script script, Duration limit, Duration healthLimit)
+  private RemotePoolSystem client(Script script, Duration limit, Duration healthLimit)
       throws IOException {
     Thread.ofVirtual().start(() -> serve(script));
     var server =
@@ -99,16 +99,16 @@ class RemoteSystemTest {
             null,
             "0.1.0",
             Instant.EPOCH,
-            NetworkNamespace.OWN);
+            NetworkNamespace.CURRENT);
     var local =
         new PoolStorageSystem(
             "pool",
-            DirectoryPool.files(directory),
+            DirectoryPoolSystem.files(directory),
             directory,
             InstantSource.system(),
             new Random(1));
-    var client = new ServerClient(server, Token.in(directory), STEP, limit, healthLimit);
-    return new RemoteSystem("pool", client, pool -> local.inspectionsThrough(pool, client::open));
+    var client = new PoolServerClient(server, OwnerToken.readOrCreate(directory), STEP, limit, healthLimit);
+    return new RemotePoolSystem("pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }
 
   private void serve(Script script) {
@@ -145,16 +145,16 @@ class RemoteSystemTest {
         new BufferedReader(
             new InputStreamReader(asked.getInputStream(), StandardCharsets.US_ASCII));
     var head = in.lines().takeWhile(line -> !line.isEmpty()).toList();
-    if (head.getLast().startsWith(Token.CHALLENGE)) {
-      var challenge = head.getLast().replace(Token.CHALLENGE + ": ", "");
+    if (head.getLast().startsWith(OwnerToken.CHALLENGE)) {
+      var challenge = head.getLast().replace(OwnerToken.CHALLENGE + ": ", "");
       var proof =
-          Token.read(directory)
+          OwnerToken.read(directory)
               .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
       asked
           .getOutputStream()
           .write(
               "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
-                  .formatted(Token.PROOF, proof)
+                  .formatted(OwnerToken.PROOF, proof)
                   .getBytes(StandardCharsets.US_ASCII));
       return request(asked);
     }

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.agent.process.HeapWatch;
+import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
@@ -113,7 +113,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
     Operations.Opening operations =
         pool -> Optional.of(Operations.open(file, configuration, environment, pool));
     try (var server = Server.start(cluster.directory().path(), restAddress(cluster), operations);
-        var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
+        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
       if (!awaitReady(cluster, nodes)) {
         return;
       }
@@ -131,10 +131,10 @@ public final class ClusterUpCommand implements Callable<Integer> {
   /// False if it was asked to stop meanwhile.
   private boolean awaitReady(LocalCluster cluster, NodeProcesses nodes) throws IOException {
     try {
-      cluster.awaitReady(START_TIMEOUT, () -> !stop.isAsked() && nodes.allRun());
+      cluster.awaitReady(START_TIMEOUT, () -> !stop.isRequested() && nodes.allRun());
       return true;
     } catch (StorageException.Failed notReady) {
-      if (stop.isAsked()) {
+      if (stop.isRequested()) {
         return false;
       }
       nodes.requireAllRun();

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.agent.process.Signals;
+import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
@@ -52,7 +52,7 @@ public final class NodeCommand implements Callable<Integer> {
       Thread.ofPlatform().daemon().name("supervisor").start(NodeCommand::stopAtEndOfInput);
     }
     try (var log = NodeLog.begin(configuration)) {
-      Signals.on("USR1", log::reopen);
+      SignalHandlers.on("USR1", log::reopen);
       try (var _ = NodeSupervisor.start(configuration, NodeCommand::die)) {
         stop.arm();
         stop.await();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ActionResult {
 
   /// The result in one sentence.
-  String words();
+  String message();
 
   /// The action succeeded, or will complete by itself.
   ///
@@ -24,12 +24,12 @@ public sealed interface ActionResult {
     }
 
     /// The result of an action that needed no plan.
-    public Done(PlanOutcome.Result result, String words) {
-      this(new PlanOutcome("", result, List.of(), List.of(words), List.of()));
+    public Done(PlanOutcome.Result result, String message) {
+      this(new PlanOutcome("", result, List.of(), List.of(message), List.of()));
     }
 
     @Override
-    public String words() {
+    public String message() {
       return switch (outcome.result()) {
         case DONE -> joined(outcome.effects(), "done");
         case UNCHANGED -> joined(outcome.effects(), "no change was needed");
@@ -44,9 +44,9 @@ public sealed interface ActionResult {
   }
 
   /// The result of a dry run.
-  record Would(Plan plan) implements ActionResult {
+  record DryRun(Plan plan) implements ActionResult {
     @Override
-    public String words() {
+    public String message() {
       return plan.isEmpty()
           ? "nothing would change"
           : "would " + String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
@@ -54,21 +54,21 @@ public sealed interface ActionResult {
   }
 
   /// Not done: a Lumeo rule or a guard of the system forbids it.
-  record Refused(String words) implements ActionResult {}
+  record Refused(String message) implements ActionResult {}
 
   /// Not done because the object does not support it; not an error.
-  record Unsupported(String words) implements ActionResult {}
+  record Unsupported(String message) implements ActionResult {}
 
   /// It could not be done.
   ///
   /// @param uncertain whether some of it may have been done all the same
   /// @param cause where callers must tell kinds of failure apart, such as damage from an
   ///   interruption; else null
-  record Failed(String words, boolean uncertain, @Nullable StorageSystemException cause)
+  record Failed(String message, boolean uncertain, @Nullable StorageSystemException cause)
       implements ActionResult {
     /// A failure of no particular kind.
-    public Failed(String words, boolean uncertain) {
-      this(words, uncertain, null);
+    public Failed(String message, boolean uncertain) {
+      this(message, uncertain, null);
     }
 
     /// A failure that has changed nothing, and keeps its kind.
@@ -78,10 +78,10 @@ public sealed interface ActionResult {
   }
 
   /// Whether it succeeded, or would in a dry run.
-  default boolean isGood() {
+  default boolean isSuccess() {
     return switch (this) {
       case Done(var outcome, _) -> outcome.result() != PlanOutcome.Result.UNDONE;
-      case Would _ -> true;
+      case DryRun _ -> true;
       case Refused _, Unsupported _, Failed _ -> false;
     };
   }
@@ -95,14 +95,14 @@ public sealed interface ActionResult {
             case DELAYED -> AuditResult.PARTIAL;
             case UNDONE -> AuditResult.FAILED;
           };
-      case Would _ -> AuditResult.DRY_RUN;
+      case DryRun _ -> AuditResult.DRY_RUN;
       case Refused _, Unsupported _ -> AuditResult.REFUSED;
       case Failed(_, var uncertain, _) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
     };
   }
 
   /// The result of a failure before anything was changed.
-  static ActionResult notBegun(StorageSystemException failure) {
+  static ActionResult notStarted(StorageSystemException failure) {
     return of(failure) instanceof Refused refused
         ? refused
         : new Failed(failure.getMessage(), false);

@@ -11,17 +11,17 @@ public interface AdmissionCheck {
   /// Checks a change before it is planned.
   ///
   /// @throws StorageSystemException if the system cannot be queried
-  Verdict judge(StorageSystem system, Change change) throws StorageSystemException;
+  Verdict check(StorageSystem system, Change change) throws StorageSystemException;
 
   /// The result of an admission check.
   sealed interface Verdict {}
 
   /// The change is allowed.
-  record Open() implements Verdict {}
+  record Allowed() implements Verdict {}
 
   /// The change is allowed with a warning.
   record Warned(String reason) implements Verdict {}
 
   /// The change is refused.
-  record Closed(String reason) implements Verdict {}
+  record Rejected(String reason) implements Verdict {}
 }

@@ -9,7 +9,7 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.Sha256;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.Plan;
@@ -64,27 +64,27 @@ public final class ChangeRecorder {
           """);
 
   /// For how many plans the outcome line is indexed.
-  private static final int ENDS_KEPT = 1000;
+  private static final int MAX_INDEXED_OUTCOMES = 1000;
 
   /// Pruning costs more than a write, so it runs once in so many lines. The number is odd because
   /// every other line is an outcome.
-  private static final int ENDS_FORGOTTEN_EVERY = 99;
+  private static final int PRUNE_INTERVAL = 99;
 
   private final AuditLog audit;
-  private final Database database;
+  private final StateDatabase database;
 
   /// The plans that this process is applying.
-  private final Set<String> underWay;
+  private final Set<String> inProgress;
 
   /// The person who triggered scheduled work by hand, or null.
-  private final @Nullable String person;
+  private final @Nullable String user;
 
   /// A change whose end is not recorded.
   ///
   /// @param plan the plan's id
   /// @param hash what its lines have in common
   /// @param pool whose sequence was `sequence` before
-  public record Open(Intent intent, String plan, String hash, String pool, long sequence) {
+  public record OpenChange(AuditIntent intent, String plan, String hash, String pool, long sequence) {
     /// Whether it is a read-only inspection.
     boolean isRead() {
       return pool.isEmpty();
@@ -92,26 +92,26 @@ public final class ChangeRecorder {
   }
 
   private ChangeRecorder(
-      AuditLog audit, Database database, Set<String> underWay, @Nullable String person) {
+      AuditLog audit, StateDatabase database, Set<String> inProgress, @Nullable String user) {
     this.audit = audit;
     this.database = database;
-    this.underWay = underWay;
-    this.person = person;
+    this.inProgress = inProgress;
+    this.user = user;
   }
 
   /// Opens an agent's recorder.
   ///
   /// @throws StateException if a newer program wrote the state file
-  public static ChangeRecorder open(AuditLog audit, Database database) throws StateException {
+  public static ChangeRecorder open(AuditLog audit, StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
   }
 
   /// Returns a recorder for manual runs, whose entries name the user instead of a schedule.
   ///
-  /// @param person the actor name: `uid:0`
-  public ChangeRecorder askedBy(String person) {
-    return new ChangeRecorder(audit, database, underWay, person);
+  /// @param user the actor name: `uid:0`
+  public ChangeRecorder requestedBy(String user) {
+    return new ChangeRecorder(audit, database, inProgress, user);
   }
 
   /// Which disk is too full for the record, if one is.
@@ -119,18 +119,18 @@ public final class ChangeRecorder {
     return audit.reserve().shortage();
   }
 
-  private Intent named(Intent intent) {
-    return person == null ? intent : intent.by(person);
+  private AuditIntent named(AuditIntent intent) {
+    return user == null ? intent : intent.requestedBy(user);
   }
 
   /// Records that a plan is about to be applied.
   ///
   /// @throws IOException if that is not durable; then it must not be applied
-  Open begin(Intent intent, Plan plan, String reason) throws IOException {
-    var open = new Open(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
+  OpenChange begin(AuditIntent intent, Plan plan, String reason) throws IOException {
+    var open = new OpenChange(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
     remember(open);
     try {
-      audit.begin(intentLine(open, reason).changed(before(open), new TreeMap<>()));
+      audit.begin(intentLine(open, reason).withChanges(before(open), new TreeMap<>()));
     } catch (IOException e) {
       write(handle -> forget(handle, open));
       throw e;
@@ -143,14 +143,14 @@ public final class ChangeRecorder {
   ///
   /// @param object the id of the object; only one read of it is tracked at a time
   /// @throws IOException if the entry is not durable; the read must then not start
-  public Open beginRead(Intent intent, String object, String reason) throws IOException {
-    var open = new Open(named(intent), "look-" + object, "", "", -1);
-    underWay.add(open.plan());
+  public OpenChange beginRead(AuditIntent intent, String object, String reason) throws IOException {
+    var open = new OpenChange(named(intent), "look-" + object, "", "", -1);
+    inProgress.add(open.plan());
     try {
       remember(open);
       audit.begin(intentLine(open, reason));
     } catch (IOException e) {
-      underWay.remove(open.plan());
+      inProgress.remove(open.plan());
       throw e;
     }
     return open;
@@ -159,35 +159,35 @@ public final class ChangeRecorder {
   /// Records the outcome of an inspection or a copy.
   ///
   /// @throws IOException if that is not durable; then it stays open
-  public void endRead(Open look, AuditResult result, String reason) throws IOException {
+  public void endRead(OpenChange inspection, AuditResult result, String reason) throws IOException {
     try {
-      audit.end(List.of(line(look.intent(), result, reason)));
-      write(handle -> forget(handle, look));
+      audit.end(List.of(line(inspection.intent(), result, reason)));
+      write(handle -> forget(handle, inspection));
     } finally {
-      underWay.remove(look.plan());
+      inProgress.remove(inspection.plan());
     }
   }
 
   /// Records that something without a plan is about to be done.
   ///
   /// @throws IOException if that is not durable; then it must not be done
-  public PendingChange announce(Intent intent, String reason) throws IOException {
+  public PendingChange recordIntent(AuditIntent intent, String reason) throws IOException {
     return PendingChange.begin(audit, line(intent, AuditResult.DONE, reason));
   }
 
   /// Builds the audit entry for an intent's outcome. Nothing is written.
-  public AuditEntry line(Intent intent, AuditResult result, String reason) {
+  public AuditEntry line(AuditIntent intent, AuditResult result, String reason) {
     return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, reason)
-        .onSystem(intent.system())
-        .about(intent.targets(), "")
-        .changed(name(intent), new TreeMap<>());
+        .withSystem(intent.system())
+        .withTargets(intent.targets(), "")
+        .withChanges(name(intent), new TreeMap<>());
   }
 
-  private static SortedMap<String, String> name(Intent intent) {
+  private static SortedMap<String, String> name(AuditIntent intent) {
     return new TreeMap<>(intent.name().isEmpty() ? Map.of() : Map.of("name", intent.name()));
   }
 
-  private void remember(Open open) throws IOException {
+  private void remember(OpenChange open) throws IOException {
     var intent = open.intent();
     audit.admit(intent.verb());
     var holder = ProcessIdentity.self();
@@ -217,11 +217,11 @@ public final class ChangeRecorder {
   /// @param fields what else to keep of a person's change
   /// @throws IOException if that is not durable; then it stays open
   void end(
-      Open open, String reason, ChangeService.Execution execution, @Nullable ChangeFields fields)
+      OpenChange open, String reason, ChangeService.Execution execution, @Nullable ChangeAuditFields fields)
       throws IOException {
     var line = outcomeLine(open, execution.result().auditResult(), reason);
     if (!(execution.result() instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
-      end(open, line.ran(execution.commands(), execution.took(), Optional.empty()));
+      end(open, line.withCommands(execution.commands(), execution.took(), Optional.empty()));
       return;
     }
     var before = text(outcome.difference().before());
@@ -229,19 +229,19 @@ public final class ChangeRecorder {
     var after = text(outcome.difference().after());
     after.put("volumes", String.join(" ", outcome.volumes()));
     after.put("result", outcome.result().name());
-    reclaimedBytes.ifPresent(bytes -> after.put(TrimGain.RECLAIMED, String.valueOf(bytes)));
+    reclaimedBytes.ifPresent(bytes -> after.put(TrimMeasurement.RECLAIMED, String.valueOf(bytes)));
     var done =
-        line.ran(execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
-            .changed(before, after);
+        line.withCommands(execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
+            .withChanges(before, after);
     end(open, fields == null ? done : fields.addedTo(done, outcome));
   }
 
   /// Records the outcome of an interrupted plan.
-  void end(Open open, AuditResult result, String reason) throws IOException {
+  void end(OpenChange open, AuditResult result, String reason) throws IOException {
     end(open, outcomeLine(open, result, reason));
   }
 
-  private void end(Open open, AuditEntry outcome) throws IOException {
+  private void end(OpenChange open, AuditEntry outcome) throws IOException {
     var line = audit.end(List.of(outcome));
     write(handle -> {
       handle.execute(
@@ -249,11 +249,11 @@ public final class ChangeRecorder {
               + " ON CONFLICT (plan) DO UPDATE SET sequence = excluded.sequence",
           open.plan(),
           line.sequence());
-      if (line.sequence() % ENDS_FORGOTTEN_EVERY == 0) {
+      if (line.sequence() % PRUNE_INTERVAL == 0) {
         handle.execute(
             "DELETE FROM ledger_end WHERE plan <="
                 + " (SELECT plan FROM ledger_end ORDER BY plan DESC LIMIT 1 OFFSET ?)",
-            ENDS_KEPT);
+            MAX_INDEXED_OUTCOMES);
       }
       return forget(handle, open);
     });
@@ -267,10 +267,10 @@ public final class ChangeRecorder {
                 .select("SELECT sequence FROM ledger_end WHERE plan = ?", plan)
                 .mapTo(Long.class)
                 .findOne())
-        .flatMap(sequence -> audit.find(AuditQuery.only(sequence)).stream().findFirst());
+        .flatMap(sequence -> audit.find(AuditQuery.bySequence(sequence)).stream().findFirst());
   }
 
-  private static int forget(Handle handle, Open open) {
+  private static int forget(Handle handle, OpenChange open) {
     handle.execute("DELETE FROM ledger_holder WHERE plan = ?", open.plan());
     return handle.execute("DELETE FROM ledger_open WHERE plan = ?", open.plan());
   }
@@ -278,24 +278,24 @@ public final class ChangeRecorder {
   /// Records an event that changed nothing: a refusal, a failure to plan, a dry run.
   ///
   /// @throws IOException if that is not durable
-  public void note(Intent intent, AuditResult result, String reason) throws IOException {
+  public void recordEvent(AuditIntent intent, AuditResult result, String reason) throws IOException {
     audit.append(line(intent, result, reason));
   }
 
   /// Records a failed attempt with the commands that were run.
-  void note(Intent intent, String reason, ChangeService.Execution failed) throws IOException {
+  void recordEvent(AuditIntent intent, String reason, ChangeService.Execution failed) throws IOException {
     var line = line(intent, AuditResult.FAILED, reason);
-    audit.append(line.ran(failed.commands(), failed.took(), Optional.empty()));
+    audit.append(line.withCommands(failed.commands(), failed.took(), Optional.empty()));
   }
 
   /// The changes of a host whose end is not recorded, those under way included, oldest first.
-  public List<Open> open(String system) {
+  public List<OpenChange> open(String system) {
     return database.read(handle ->
         handle
             .select("SELECT * FROM ledger_open WHERE system = ? ORDER BY plan", system)
             .map((row, context) ->
-                new Open(
-                    new Intent(
+                new OpenChange(
+                    new AuditIntent(
                         row.getString("actor"),
                         row.getString("source"),
                         row.getString("verb"),
@@ -309,21 +309,21 @@ public final class ChangeRecorder {
   }
 
   /// Marks a plan as being applied until the result is closed, so that recovery leaves it alone.
-  UnderWay applying(Plan plan) {
-    underWay.add(plan.id());
-    return () -> underWay.remove(plan.id());
+  ApplyScope applying(Plan plan) {
+    inProgress.add(plan.id());
+    return () -> inProgress.remove(plan.id());
   }
 
   /// The time in which a plan is applied.
   @FunctionalInterface
-  interface UnderWay extends AutoCloseable {
+  interface ApplyScope extends AutoCloseable {
     @Override
     void close();
   }
 
   /// The plans that are being applied now, by this process or another.
-  Set<String> underWay() {
-    var all = new HashSet<>(underWay);
+  Set<String> inProgress() {
+    var all = new HashSet<>(inProgress);
     all.addAll(elsewhere());
     return all;
   }
@@ -338,7 +338,7 @@ public final class ChangeRecorder {
                     row.getString("plan"),
                     new ProcessIdentity(row.getLong("process"), row.getLong("started"))))
             .stream()
-            .filter(entry -> entry.getValue().isElsewhere())
+            .filter(entry -> entry.getValue().isOtherLiveProcess())
             .map(Map.Entry::getKey)
             .collect(Collectors.toUnmodifiableSet()));
   }
@@ -354,19 +354,19 @@ public final class ChangeRecorder {
     }
   }
 
-  private AuditEntry intentLine(Open open, String reason) {
+  private AuditEntry intentLine(OpenChange open, String reason) {
     var intent = open.intent();
-    return line(intent.as(BEGIN + intent.verb()), AuditResult.DONE, reason)
-        .about(intent.targets(), open.hash());
+    return line(intent.withVerb(BEGIN + intent.verb()), AuditResult.DONE, reason)
+        .withTargets(intent.targets(), open.hash());
   }
 
-  private AuditEntry outcomeLine(Open open, AuditResult result, String reason) {
+  private AuditEntry outcomeLine(OpenChange open, AuditResult result, String reason) {
     return line(open.intent(), result, reason)
-        .about(open.intent().targets(), open.hash())
-        .changed(before(open), new TreeMap<>());
+        .withTargets(open.intent().targets(), open.hash())
+        .withChanges(before(open), new TreeMap<>());
   }
 
-  private static SortedMap<String, String> before(Open open) {
+  private static SortedMap<String, String> before(OpenChange open) {
     var fields = name(open.intent());
     fields.put(SizeDiff.SEQUENCE, String.valueOf(open.sequence()));
     return fields;

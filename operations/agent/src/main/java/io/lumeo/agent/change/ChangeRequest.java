@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// A request to [ChangeService]: the system, author, change and options. Not thread-safe.
 public final class ChangeRequest {
   final StorageSystem system;
-  final Author author;
+  final ChangeAuthor author;
   final @Nullable Change change;
-  final @Nullable Wish wish;
+  final @Nullable ChangeFactory factory;
   ProgressMonitor progress = ProgressMonitor.none();
   private @Nullable Long sequence;
   @Nullable String verb;
@@ -22,7 +22,7 @@ public final class ChangeRequest {
 
   /// Builds the change from the system's [outline][StorageSystem#basicInventory], e.g. by resolving names.
   @FunctionalInterface
-  public interface Wish {
+  public interface ChangeFactory {
     /// Builds the change.
     ///
     /// @throws StorageSystemException if it cannot be built from this inventory
@@ -42,21 +42,21 @@ public final class ChangeRequest {
   }
 
   /// Creates a request for a fixed change. The first plan uses the system's cached inventory.
-  public ChangeRequest(StorageSystem system, Author author, Change change) {
+  public ChangeRequest(StorageSystem system, ChangeAuthor author, Change change) {
     this(system, author, change, null);
   }
 
   /// Creates a request whose change depends on the inventory. The factory is called for every plan.
-  public ChangeRequest(StorageSystem system, Author author, Wish wish) {
-    this(system, author, null, wish);
+  public ChangeRequest(StorageSystem system, ChangeAuthor author, ChangeFactory factory) {
+    this(system, author, null, factory);
   }
 
   private ChangeRequest(
-      StorageSystem system, Author author, @Nullable Change change, @Nullable Wish wish) {
+      StorageSystem system, ChangeAuthor author, @Nullable Change change, @Nullable ChangeFactory factory) {
     this.system = system;
     this.author = author;
     this.change = change;
-    this.wish = wish;
+    this.factory = factory;
   }
 
   /// Reports progress to `listener`, which may also cancel.

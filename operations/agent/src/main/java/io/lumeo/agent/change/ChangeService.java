@@ -3,7 +3,7 @@ package io.lumeo.agent.change;
 import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Executed;
+import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
@@ -38,12 +38,12 @@ import org.jspecify.annotations.Nullable;
 /// listeners. Safe for use by several threads.
 public final class ChangeService {
   /// How often a change is planned when the pool changes concurrently.
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   private final TimeSource time;
   private final List<Listener> listeners;
   private final @Nullable RecorderSource recorders;
-  private final AdmissionCheck gate;
+  private final AdmissionCheck admissionCheck;
   private final boolean isDry;
 
   /// Notified of every applied plan, also a failed one, on the thread that applied it.
@@ -84,19 +84,19 @@ public final class ChangeService {
   }
 
   public ChangeService(TimeSource time) {
-    this(time, new CopyOnWriteArrayList<>(), null, (_, _) -> new AdmissionCheck.Open(), false);
+    this(time, new CopyOnWriteArrayList<>(), null, (_, _) -> new AdmissionCheck.Allowed(), false);
   }
 
   private ChangeService(
       TimeSource time,
       List<Listener> listeners,
       @Nullable RecorderSource recorders,
-      AdmissionCheck gate,
+      AdmissionCheck admissionCheck,
       boolean isDry) {
     this.time = time;
     this.listeners = listeners;
     this.recorders = recorders;
-    this.gate = gate;
+    this.admissionCheck = admissionCheck;
     this.isDry = isDry;
   }
 
@@ -129,7 +129,7 @@ public final class ChangeService {
 
   /// Returns a copy that opens its recorder on demand.
   public ChangeService recordedIn(RecorderSource source) {
-    return new ChangeService(time, listeners, source, gate, isDry);
+    return new ChangeService(time, listeners, source, admissionCheck, isDry);
   }
 
   /// Returns a copy with an admission check. The system's own checks always apply.
@@ -139,7 +139,7 @@ public final class ChangeService {
 
   /// Returns a copy that only plans if `dry` is set.
   public ChangeService dryRun(boolean dry) {
-    return new ChangeService(time, listeners, recorders, gate, dry);
+    return new ChangeService(time, listeners, recorders, admissionCheck, dry);
   }
 
   public boolean isDry() {
@@ -158,19 +158,19 @@ public final class ChangeService {
   /// @throws IOException only from the request's change factory or confirmation
   public ChangeResult change(ChangeRequest request) throws StorageSystemException, IOException {
     var system = request.system;
-    var wish = request.wish;
+    var factory = request.factory;
     for (var attempt = 1; ; attempt++) {
-      var seen = wish == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
-      var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
-      var derived = ChangeVerbs.intent(request.author, system.name(), change, seen);
-      var intent = request.verb == null ? derived : derived.as(request.verb);
-      var verdict = gate.judge(system, change);
-      if (verdict instanceof AdmissionCheck.Closed(var reason) && !isDry) {
+      var seen = factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
+      var change = factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
+      var derived = AuditVerbMapper.intent(request.author, system.name(), change, seen);
+      var intent = request.verb == null ? derived : derived.withVerb(request.verb);
+      var verdict = admissionCheck.check(system, change);
+      if (verdict instanceof AdmissionCheck.Rejected(var reason) && !isDry) {
         recordRefusal(intent, "%s: %s".formatted(request.author.reason(), reason));
       }
       var plan = plan(system, change, verdict, seen.isPresent() || attempt == 1);
       if (seen.isPresent() && isResizeStale(system, plan, seen.get())) {
-        if (attempt < ATTEMPTS) {
+        if (attempt < MAX_ATTEMPTS) {
           continue;
         }
         throw new StorageSystemException.StalePlan(
@@ -194,7 +194,7 @@ public final class ChangeService {
                     () -> system.apply(plan, request.progress));
         return new ChangeResult(plan, seen, Optional.of(outcome));
       } catch (StorageSystemException.StalePlan moved) {
-        if (isPlanSeen || attempt == ATTEMPTS) {
+        if (isPlanSeen || attempt == MAX_ATTEMPTS) {
           throw moved;
         }
       }
@@ -204,7 +204,7 @@ public final class ChangeService {
   /// Applies a fixed change without confirmation. Not for a dry run.
   ///
   /// @throws StorageSystemException if the change fails or cannot be recorded
-  public PlanOutcome change(StorageSystem system, Author author, Change change) throws StorageSystemException {
+  public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change) throws StorageSystemException {
     try {
       return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
     } catch (IOException e) {
@@ -217,29 +217,29 @@ public final class ChangeService {
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
   public ActionResult attempt(
-      StorageSystem system, Intent intent, Change change, String reason, ProgressMonitor progress)
+      StorageSystem system, AuditIntent intent, Change change, String reason, ProgressMonitor progress)
       throws IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
       try {
-        plan = plan(system, change, gate.judge(system, change), attempt == 1);
+        plan = plan(system, change, admissionCheck.check(system, change), attempt == 1);
       } catch (StorageSystemException failure) {
-        return notApplied(intent, reason, ActionResult.notBegun(failure));
+        return notApplied(intent, reason, ActionResult.notStarted(failure));
       } catch (RuntimeException bug) {
-        var words = "%s cannot plan: %s".formatted(system.name(), bug);
-        return notApplied(intent, reason, new ActionResult.Failed(words, false));
+        var message = "%s cannot plan: %s".formatted(system.name(), bug);
+        return notApplied(intent, reason, new ActionResult.Failed(message, false));
       }
       if (isDry) {
-        return notApplied(intent, reason, new ActionResult.Would(plan));
+        return notApplied(intent, reason, new ActionResult.DryRun(plan));
       }
       if (plan.isEmpty()) {
         return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
       }
-      var why = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
-      var purpose = new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), why));
+      var fullReason = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
+      var purpose = new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), fullReason));
       var applied =
-          apply(system, intent, plan, why, null, () -> purpose.apply(system, plan, progress));
-      if (!(applied.thrown() instanceof StorageSystemException.StalePlan) || attempt == ATTEMPTS) {
+          apply(system, intent, plan, fullReason, null, () -> purpose.apply(system, plan, progress));
+      if (!(applied.thrown() instanceof StorageSystemException.StalePlan) || attempt == MAX_ATTEMPTS) {
         return applied.result();
       }
     }
@@ -248,20 +248,20 @@ public final class ChangeService {
   /// Records that a rule rejected an action.
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult refuse(Intent intent, String reason) throws IOException {
-    return note(intent, new ActionResult.Refused(reason), reason);
+  public ActionResult refuse(AuditIntent intent, String reason) throws IOException {
+    return recordResult(intent, new ActionResult.Refused(reason), reason);
   }
 
   /// Records that a run skipped an action that is handled elsewhere.
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult skip(Intent intent, String reason) throws IOException {
-    return note(intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
+  public ActionResult skip(AuditIntent intent, String reason) throws IOException {
+    return recordResult(intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
   }
 
   /// A change that has no plan, such as one of the nodes of a cluster.
   @FunctionalInterface
-  public interface Unplanned<T> {
+  public interface UnplannedChange<T> {
     /// Applies the change.
     ///
     /// @throws StorageSystemException if it fails
@@ -271,22 +271,22 @@ public final class ChangeService {
   /// Makes such a change between its two audit lines. Not for a dry run.
   ///
   /// @throws StorageSystemException also if it cannot be recorded: `Refused` before, `PartiallyApplied` afterwards
-  public <T> T perform(Intent intent, String reason, Unplanned<T> change) throws StorageSystemException {
+  public <T> T perform(AuditIntent intent, String reason, UnplannedChange<T> change) throws StorageSystemException {
     if (recorders == null) {
       return change.run();
     }
     var isBegun = false;
     try (var open = recorders.open()) {
       var recorder = open.recorder();
-      var pending = recorder.announce(intent, reason);
+      var pending = recorder.recordIntent(intent, reason);
       isBegun = true;
       try {
         var result = change.run();
         pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
         return result;
       } catch (StorageSystemException failure) {
-        var words = "%s; %s".formatted(reason, failure.getMessage());
-        pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), words)));
+        var message = "%s; %s".formatted(reason, failure.getMessage());
+        pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), message)));
         throw failure;
       }
     } catch (IOException e) {
@@ -302,37 +302,37 @@ public final class ChangeService {
   /// Finishes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageSystemException if the plan cannot be finished or recorded
-  public PlanOutcome finish(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
+  public PlanOutcome finish(StorageSystem system, ChangeAuthor author, UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageSystemException {
-    return settle(system, author, "plan.finish", half.plan(), () -> system.resume(half, progress));
+    return recover(system, author, "plan.finish", unfinished.plan(), () -> system.resume(unfinished, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageSystemException if the plan cannot be rolled back or recorded
-  public PlanOutcome undo(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
+  public PlanOutcome undo(StorageSystem system, ChangeAuthor author, UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageSystemException {
-    return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
+    return recover(system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
   }
 
-  private PlanOutcome settle(StorageSystem system, Author author, String verb, Plan plan, Work work)
+  private PlanOutcome recover(StorageSystem system, ChangeAuthor author, String verb, Plan plan, DriverCall work)
       throws StorageSystemException {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
-    var intent = ChangeVerbs.intent(author, system.name(), plan.change(), Optional.empty());
-    return applyOrThrow(system, author, intent.as(verb), plan, Optional.empty(), work);
+    var intent = AuditVerbMapper.intent(author, system.name(), plan.change(), Optional.empty());
+    return applyOrThrow(system, author, intent.withVerb(verb), plan, Optional.empty(), work);
   }
 
   /// Planning from the cached inventory is safe: the system rechecks under its lock before
   /// applying.
   private static Plan plan(
-      StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isLookFresh)
+      StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isInventoryFresh)
       throws StorageSystemException {
-    if (verdict instanceof AdmissionCheck.Closed(var reason)) {
+    if (verdict instanceof AdmissionCheck.Rejected(var reason)) {
       throw new StorageSystemException.Refused(reason);
     }
-    var plan = isLookFresh ? system.planFromCachedState(change) : system.plan(change);
+    var plan = isInventoryFresh ? system.planFromCachedState(change) : system.plan(change);
     return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
   }
 
@@ -370,19 +370,19 @@ public final class ChangeService {
   /// Applies a person's plan. Its steps say what is done, where a run gives a reason.
   private PlanOutcome applyOrThrow(
       StorageSystem system,
-      Author author,
-      Intent intent,
+      ChangeAuthor author,
+      AuditIntent intent,
       Plan plan,
       Optional<Inventory> seen,
-      Work work)
+      DriverCall work)
       throws StorageSystemException {
     var reason =
         Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
             .collect(Collectors.joining(", ", author.reason() + ": ", ""));
     try {
-      return apply(system, intent, plan, reason, new ChangeFields(plan.change(), seen), work)
+      return apply(system, intent, plan, reason, new ChangeAuditFields(plan.change(), seen), work)
           .outcome();
-    } catch (EndNotRecorded e) {
+    } catch (OutcomeNotRecordedException e) {
       throw new StorageSystemException.PartiallyApplied(
           ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
               + " record this when it starts")
@@ -396,14 +396,14 @@ public final class ChangeService {
   /// Applies a plan between its two audit lines, and announces it.
   ///
   /// @param fields what the record keeps of a person's change; null for a run
-  /// @throws IOException if it cannot be recorded; only with [EndNotRecorded] was anything done
+  /// @throws IOException if it cannot be recorded; only with [OutcomeNotRecordedException] was anything done
   private Execution apply(
       StorageSystem system,
-      Intent intent,
+      AuditIntent intent,
       Plan plan,
       String reason,
-      @Nullable ChangeFields fields,
-      Work work)
+      @Nullable ChangeAuditFields fields,
+      DriverCall work)
       throws IOException {
     var isBegun = false;
     var isInDoubt = true;
@@ -418,17 +418,17 @@ public final class ChangeService {
           var begun = open.recorder().begin(intent, plan, reason);
           isBegun = true;
           execution = execute(system, plan, true, work);
-          var words = "%s; %s".formatted(reason, execution.result().words());
-          open.recorder().end(begun, words, execution, fields);
+          var message = "%s; %s".formatted(reason, execution.result().message());
+          open.recorder().end(begun, message, execution, fields);
         }
       }
       isInDoubt = execution.result() instanceof ActionResult.Failed failed && failed.uncertain();
       return execution.alsoWith(warnings(plan).toList());
     } catch (IOException e) {
-      throw isBegun ? new EndNotRecorded(e) : e;
+      throw isBegun ? new OutcomeNotRecordedException(e) : e;
     } finally {
       if (isBegun) {
-        announce(plan, isInDoubt);
+        notifyListeners(plan, isInDoubt);
       }
     }
   }
@@ -436,11 +436,11 @@ public final class ChangeService {
   /// Calls the driver and captures its commands.
   ///
   /// @param measuresTrim whether to find out what a trim reclaims, which costs two inventories
-  Execution execute(StorageSystem system, Plan plan, boolean measuresTrim, Work work) {
+  Execution execute(StorageSystem system, Plan plan, boolean measuresTrim, DriverCall work) {
     var transcript = new InstrumentedCommands.Transcript(plan);
     var gain =
         measuresTrim && plan.change() instanceof Change.Trim(var volume)
-            ? new TrimGain(system, volume)
+            ? new TrimMeasurement(system, volume)
             : null;
     var began = time.nanos();
     ActionResult result;
@@ -462,25 +462,25 @@ public final class ChangeService {
   }
 
   /// Tells the listeners of a plan that was applied.
-  void announce(Plan plan, boolean isInDoubt) {
+  void notifyListeners(Plan plan, boolean isInDoubt) {
     listeners.forEach(listener -> listener.changed(plan, isInDoubt));
   }
 
-  private ActionResult notApplied(Intent intent, String reason, ActionResult result)
+  private ActionResult notApplied(AuditIntent intent, String reason, ActionResult result)
       throws IOException {
-    return note(intent, result, "%s; %s".formatted(reason, result.words()));
+    return recordResult(intent, result, "%s; %s".formatted(reason, result.message()));
   }
 
-  private ActionResult note(Intent intent, ActionResult result, String reason) throws IOException {
+  private ActionResult recordResult(AuditIntent intent, ActionResult result, String reason) throws IOException {
     if (recorders != null) {
       try (var open = recorders.open()) {
-        open.recorder().note(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
+        open.recorder().recordEvent(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
       }
     }
     return result;
   }
 
-  private void recordRefusal(Intent intent, String reason) throws StorageSystemException {
+  private void recordRefusal(AuditIntent intent, String reason) throws StorageSystemException {
     try {
       refuse(intent, reason);
     } catch (IOException e) {
@@ -498,7 +498,7 @@ public final class ChangeService {
 
   /// A call of the driver.
   @FunctionalInterface
-  interface Work {
+  interface DriverCall {
     PlanOutcome run() throws StorageSystemException;
   }
 
@@ -507,7 +507,7 @@ public final class ChangeService {
   ///
   /// @param commands the plan's commands that were actually run
   record Execution(
-      ActionResult result, @Nullable Exception thrown, List<Executed> commands, Duration took) {
+      ActionResult result, @Nullable Exception thrown, List<ExecutedCommand> commands, Duration took) {
 
     /// Returns a copy with additional effects, if it has an outcome.
     Execution alsoWith(List<String> effects) {
@@ -533,10 +533,10 @@ public final class ChangeService {
   }
 
   /// A plan was applied, and its outcome line could not be written.
-  private static final class EndNotRecorded extends IOException {
+  private static final class OutcomeNotRecordedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    EndNotRecorded(IOException cause) {
+    OutcomeNotRecordedException(IOException cause) {
       super(cause.getMessage(), cause);
     }
   }

@@ -45,8 +45,8 @@ public final class PendingChange {
                 AuditEntry.BEGIN + change.verb(),
                 AuditResult.DONE,
                 change.reason())
-            .onSystem(change.system())
-            .about(change.targets(), decision);
+            .withSystem(change.system())
+            .withTargets(change.targets(), decision);
     audit.begin(intent);
     return new PendingChange(audit, intent);
   }
@@ -59,7 +59,7 @@ public final class PendingChange {
     audit.end(
         outcomes.isEmpty()
             ? List.of(intent.outcome(AuditResult.DONE, "there was nothing to do"))
-            : outcomes.stream().map(one -> one.about(one.targets(), intent.decision())).toList());
+            : outcomes.stream().map(one -> one.withTargets(one.targets(), intent.decision())).toList());
   }
 
   /// Records an unknown outcome for each intent whose process has ended. Intents of plans are left
@@ -67,7 +67,7 @@ public final class PendingChange {
   ///
   /// @param intents that had no outcome when the record was checked
   /// @throws IOException if that is not durable
-  public static void settle(AuditLog audit, List<AuditRecord> intents) throws IOException {
+  public static void closeAbandoned(AuditLog audit, List<AuditRecord> intents) throws IOException {
     for (var open : intents) {
       if (isAbandoned(open.entry()) && !hasEndedSince(audit, open.entry())) {
         var reason =
@@ -86,7 +86,7 @@ public final class PendingChange {
     }
     var holder =
         new ProcessIdentity(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
-    return !holder.equals(ProcessIdentity.self()) && !holder.isElsewhere();
+    return !holder.equals(ProcessIdentity.self()) && !holder.isOtherLiveProcess();
   }
 
   private static boolean hasEndedSince(AuditLog audit, AuditEntry intent) {

@@ -1,7 +1,7 @@
 package io.lumeo.agent.change;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
@@ -21,20 +21,20 @@ import org.jspecify.annotations.Nullable;
 /// Crash recovery of one host's unfinished changes, left by a crashed agent, a killed command, or
 /// an unknown outcome. Finishes or undoes plans, and writes the missing outcome lines.
 public final class PlanRecovery {
-  private final HostSetup host;
+  private final ManagedHost host;
   private final AgentState state;
   private final ChangeRecorder recorder;
 
   /// How much was recovered.
-  public enum Settled {
+  public enum RecoveryResult {
     /// There was nothing to do.
     NOTHING,
     ALL,
     /// Something is left.
-    IN_PART
+    PARTIAL
   }
 
-  public PlanRecovery(HostSetup host, AgentState state) {
+  public PlanRecovery(ManagedHost host, AgentState state) {
     this.host = host;
     this.state = state;
     this.recorder = state.recorder();
@@ -45,16 +45,16 @@ public final class PlanRecovery {
   /// @return whether nothing is left
   /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public boolean settle() throws StorageSystemException, IOException {
-    return settle(null) != Settled.IN_PART;
+  public boolean recover() throws StorageSystemException, IOException {
+    return recover(null) != RecoveryResult.PARTIAL;
   }
 
   /// Recovers using a fresh inventory, if one is given.
   ///
   /// @throws StorageSystemException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public Settled settle(@Nullable Inventory seen) throws StorageSystemException, IOException {
-    return settleAll(
+  public RecoveryResult recover(@Nullable Inventory seen) throws StorageSystemException, IOException {
+    return recoverAll(
         () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
   }
 
@@ -63,8 +63,8 @@ public final class PlanRecovery {
   ///
   /// @throws StorageSystemException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public void settleAsGuest() throws StorageSystemException, IOException {
-    var _ = settleAll(this::unfinishedButInspections);
+  public void recoverAsGuest() throws StorageSystemException, IOException {
+    var _ = recoverAll(this::unfinishedButInspections);
   }
 
   private List<UnfinishedPlan> unfinishedButInspections() throws StorageSystemException {
@@ -77,79 +77,79 @@ public final class PlanRecovery {
             .filter(volume -> volume.tags().contains(VolumeTags.VERIFY))
             .<Change>map(clone -> new Change.Purge(clone.uuid()))
             .toList();
-    return all.stream().filter(half -> !removals.contains(half.plan().change())).toList();
+    return all.stream().filter(interrupted -> !removals.contains(interrupted.plan().change())).toList();
   }
 
-  private interface Search {
+  private interface PlanFinder {
     List<UnfinishedPlan> find() throws StorageSystemException;
   }
 
-  private Settled settleAll(Search search) throws StorageSystemException, IOException {
+  private RecoveryResult recoverAll(PlanFinder search) throws StorageSystemException, IOException {
     // Checked before and after the search: a plan that began or ended meanwhile is not ours.
-    var alive = recorder.underWay();
+    var alive = recorder.inProgress();
     var unfinished = search.find();
-    alive.addAll(recorder.underWay());
+    alive.addAll(recorder.inProgress());
     var left = new HashSet<String>();
-    for (var half : unfinished) {
-      if (!alive.contains(half.plan().id()) && !finish(half)) {
-        left.add(half.plan().id());
+    for (var interrupted : unfinished) {
+      if (!alive.contains(interrupted.plan().id()) && !finish(interrupted)) {
+        left.add(interrupted.plan().id());
       }
     }
-    state.problems().forgetGone(host.name(), Set.of(ProblemCode.PLAN_UNFINISHED), left);
+    state.problems().clearMissing(host.name(), Set.of(ProblemCode.PLAN_UNFINISHED), left);
     if (!left.isEmpty()) {
-      return Settled.IN_PART;
+      return RecoveryResult.PARTIAL;
     }
     var abandoned = abandoned(alive);
     if (!abandoned.isEmpty()) {
       close(abandoned);
     }
-    return unfinished.isEmpty() && abandoned.isEmpty() ? Settled.NOTHING : Settled.ALL;
+    return unfinished.isEmpty() && abandoned.isEmpty() ? RecoveryResult.NOTHING : RecoveryResult.ALL;
   }
 
   /// Whether an open change was abandoned by its process.
   public boolean isNeeded() {
-    return !recorder.open(host.name()).isEmpty() && !abandoned(recorder.underWay()).isEmpty();
+    return !recorder.open(host.name()).isEmpty() && !abandoned(recorder.inProgress()).isEmpty();
   }
 
   /// @param before the plans that were under way before
-  private List<ChangeRecorder.Open> abandoned(Set<String> before) {
+  private List<ChangeRecorder.OpenChange> abandoned(Set<String> before) {
     var open = recorder.open(host.name());
-    var alive = recorder.underWay();
+    var alive = recorder.inProgress();
     return open.stream()
         .filter(change -> !before.contains(change.plan()) && !alive.contains(change.plan()))
         .toList();
   }
 
   /// Returns whether the plan has ended; otherwise it is a problem.
-  private boolean finish(UnfinishedPlan half) throws IOException {
-    var plan = half.plan();
+  private boolean finish(UnfinishedPlan interrupted) throws IOException {
+    var plan = interrupted.plan();
     var system = host.system();
-    var intent = new Intent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
+    var intent = new AuditIntent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
     var open = openOf(plan, intent);
     var execution =
-        state.changes().execute(system, plan, false, () -> system.resume(half, ProgressMonitor.none()));
-    var words = execution.result().words();
+        state.changes().execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
+    var message = execution.result().message();
     var isDone = execution.thrown() == null;
-    state.changes().announce(plan, !isDone);
+    state.changes().notifyListeners(plan, !isDone);
     if (isDone) {
       var reason =
-          "recovered the plan started at %s: %s".formatted(half.begunAt(), words);
+          "recovered the plan started at %s: %s".formatted(interrupted.begunAt(), message);
       recorder.end(open, reason, execution, null);
     } else {
       var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
       var reason =
           "cannot resume or roll back plan %s, started at %s to %s: %s"
-              .formatted(plan.id(), half.begunAt(), steps, words);
-      recorder.note(intent, reason, execution);
+              .formatted(plan.id(), interrupted.begunAt(), steps, message);
+      recorder.recordEvent(intent, reason, execution);
       state
           .problems()
-          .report(host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, half.begunAt());
+          .report(host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, interrupted.begunAt());
     }
     return isDone;
   }
 
   /// The intent line of a plan; written now if another program began it.
-  private ChangeRecorder.Open openOf(Plan plan, Intent intent) throws IOException {
+  private ChangeRecorder.OpenChange openOf(Plan plan, AuditIntent intent) throws IOException {
     for (var open : recorder.open(host.name())) {
       if (open.plan().equals(plan.id())) {
         return open;
@@ -159,7 +159,7 @@ public final class PlanRecovery {
   }
 
   /// Closes changes that the system finished but the agent died before recording.
-  private void close(List<ChangeRecorder.Open> open) throws StorageSystemException, IOException {
+  private void close(List<ChangeRecorder.OpenChange> open) throws StorageSystemException, IOException {
     var inventory = host.system().inventory();
     for (var change : open) {
       long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);

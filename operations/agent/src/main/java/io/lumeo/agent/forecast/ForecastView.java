@@ -1,7 +1,7 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.forecasts.Forecast;
-import io.lumeo.forecasts.Full;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.CapacityKind;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ public record ForecastView(
     String system,
     String object,
     String uuid,
-    Full target,
+    CapacityKind target,
     long sizeBytes,
     long usedBytes,
     @Nullable Long growthBytesPerDay,
@@ -34,13 +34,13 @@ public record ForecastView(
     String basis) {
   /// The view of a forecast, with the names that the reader knows.
   public static ForecastView of(String system, String object, UsageForecast filling) {
-    var forecast = filling.outlook() instanceof Forecast any ? any : null;
+    var forecast = filling.outlook() instanceof SeriesForecast any ? any : null;
     var when = filling.outlook().reaches(filling.limitBytes());
     return new ForecastView(
         system,
         object,
         filling.uuid(),
-        filling.what(),
+        filling.resource(),
         Math.round(filling.limitBytes()),
         Math.round(filling.usedBytes()),
         forecast == null ? null : Long.valueOf(Math.round(forecast.growthPerDay())),

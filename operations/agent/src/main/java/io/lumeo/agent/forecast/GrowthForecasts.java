@@ -2,11 +2,11 @@ package io.lumeo.agent.forecast;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.watch.HostStatus;
-import io.lumeo.forecasts.Forecast;
-import io.lumeo.forecasts.Full;
-import io.lumeo.forecasts.Sample;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.forecasts.trend.FastBurn;
+import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.policies.GrowthTarget;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record GrowthForecasts(
     Function<String, Optional<HostStatus>> hosts,
     Function<String, Optional<HostForecast>> outlooks,
-    ChangeRates changes,
+    ChangeRateStore changes,
     InstantSource clock)
     implements ForecastSource {
   /// Filling within this time at the recent rate is a burst; further ahead that rate means nothing.
@@ -37,14 +37,14 @@ public record GrowthForecasts(
             .apply(system)
             .map(host -> host.used().get(key))
             .filter(samples -> samples.size() > 1)
-            .map(samples -> Sample.meanRate(samples, Duration.ofHours(1)));
-    var foreseen =
+            .map(samples -> TimeSeriesSample.meanRate(samples, Duration.ofHours(1)));
+    var predicted =
         outlooks
             .apply(system)
             .map(outlook -> outlook.outlooks().get(key))
-            .map(outlook -> outlook instanceof Forecast forecast ? forecast : null)
+            .map(outlook -> outlook instanceof SeriesForecast forecast ? forecast : null)
             .map(forecast -> forecast.growthPerDay() / 24);
-    return Stream.concat(lately.stream(), foreseen.stream())
+    return Stream.concat(lately.stream(), predicted.stream())
         .mapToLong(rate -> (long) Math.max(0, rate))
         .max();
   }
@@ -52,10 +52,10 @@ public record GrowthForecasts(
   @Override
   public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
     var now = clock.instant();
-    var foreseen =
+    var predicted =
         outlooks.apply(system).stream()
             .flatMap(outlook -> outlook.datesOf(uuid).stream())
-            .filter(date -> date.what() == full(target))
+            .filter(date -> date.kind() == full(target))
             .flatMap(date -> Stream.ofNullable(date.when().early()))
             .map(early -> early.isBefore(now) ? Duration.ZERO : Duration.between(now, early));
     var burst =
@@ -63,8 +63,8 @@ public record GrowthForecasts(
             .apply(system)
             .map(host -> host.burns().get(new SeriesKey(system, uuid, full(target).used())))
             .filter(burn -> burn.fillsWithin(BURST))
-            .map(FastBurn::toFull);
-    return Stream.concat(foreseen, burst.stream()).min(Duration::compareTo);
+            .map(BurstFillRate::toFull);
+    return Stream.concat(predicted, burst.stream()).min(Duration::compareTo);
   }
 
   @Override
@@ -72,12 +72,12 @@ public record GrowthForecasts(
     return changes.bytesPerHour(system, uuid);
   }
 
-  private static Full full(GrowthTarget target) {
+  private static CapacityKind full(GrowthTarget target) {
     return switch (target) {
-      case POOL_DATA -> Full.DATA;
-      case POOL_METADATA -> Full.METADATA;
-      case SNAPSHOT_STORE -> Full.SNAPSHOT_STORE;
-      case FILE_SYSTEM -> Full.FILE_SYSTEM;
+      case POOL_DATA -> CapacityKind.DATA;
+      case POOL_METADATA -> CapacityKind.METADATA;
+      case SNAPSHOT_STORE -> CapacityKind.SNAPSHOT_STORE;
+      case FILE_SYSTEM -> CapacityKind.FILE_SYSTEM;
     };
   }
 }

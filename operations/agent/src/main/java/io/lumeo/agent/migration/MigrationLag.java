@@ -1,7 +1,7 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.CopyBacklog;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.copies.SnapshotCopier;
@@ -11,25 +11,25 @@ import java.util.Comparator;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The replication lag of a [Migration].
+/// The replication lag of a [VolumeMigration].
 ///
 /// @param isFinishing whether a cutover has started and not ended
 /// @param copiedUpTo the creation time of the newest fully replicated snapshot, or null
-/// @param toCarryBytes the difference between that and the newest snapshot, excluding later writes;
+/// @param pendingBytes the difference between that and the newest snapshot, excluding later writes;
 ///     null if there is no snapshot
 public record MigrationLag(
-    boolean isFinishing, @Nullable Instant copiedUpTo, @Nullable Long toCarryBytes) {
+    boolean isFinishing, @Nullable Instant copiedUpTo, @Nullable Long pendingBytes) {
 
   /// Measures the lag without changing anything.
   ///
   /// @throws StorageSystemException if a host cannot be queried
-  public static MigrationLag of(Migration migration, HostSetup source, HostSetup target)
+  public static MigrationLag of(VolumeMigration migration, ManagedHost source, ManagedHost target)
       throws StorageSystemException {
     var here = source.system().basicInventory();
     var there = CopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());
     var newest =
-        CopyBacklog.made(policy, here).stream().max(Comparator.comparing(SnapshotCopier::takenAt));
+        ReplicationBacklog.policySnapshots(policy, here).stream().max(Comparator.comparing(SnapshotCopier::takenAt));
     var copier =
         new SnapshotCopier(
             source.system(),
@@ -39,7 +39,7 @@ public record MigrationLag(
             });
     return new MigrationLag(
         migration.isFenced(here),
-        CopyBacklog.reached(policy, Set.of(migration.settings().volume()), here, there)
+        ReplicationBacklog.replicatedUpTo(policy, Set.of(migration.settings().volume()), here, there)
             .orElse(null),
         newest.isEmpty()
             ? null

@@ -11,7 +11,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/// The locks that serialize a [Migration]'s scheduled runs and manual operations, within and across
+/// The locks that serialize a [VolumeMigration]'s scheduled runs and manual operations, within and across
 /// processes. Not thread-safe.
 ///
 /// Snapshots, retention of copies and copying each have a lock, so that a long copy delays no
@@ -29,27 +29,27 @@ public final class MigrationLocks implements AutoCloseable {
     this.locks = new PoolLockManager(configuration.state());
   }
 
-  static String ofSnapshots(Migration migration) {
+  static String ofSnapshots(VolumeMigration migration) {
     return migration.id() + ".snapshots";
   }
 
-  public static String ofCopying(Migration migration) {
+  public static String ofCopying(VolumeMigration migration) {
     return migration.id();
   }
 
-  static String ofCancelling(Migration migration) {
+  static String ofCancelling(VolumeMigration migration) {
     return migration.id() + ".cancel";
   }
 
   /// Whether a cancel is waiting for the other locks.
-  static boolean isCancelWaiting(RunContext context, Migration migration) throws StorageSystemException {
-    try (var look = new MigrationLocks(context.configuration())) {
-      return !look.add(ofCancelling(migration));
+  static boolean isCancelWaiting(RunContext context, VolumeMigration migration) throws StorageSystemException {
+    try (var probe = new MigrationLocks(context.configuration())) {
+      return !probe.add(ofCancelling(migration));
     }
   }
 
   /// Copying comes last: no new snapshot then keeps the agent at it.
-  static List<String> all(Migration migration) {
+  static List<String> all(VolumeMigration migration) {
     return List.of(ofSnapshots(migration), migration.copies().id(), ofCopying(migration));
   }
 
@@ -60,13 +60,13 @@ public final class MigrationLocks implements AutoCloseable {
   /// @throws StorageSystemException if the lock file cannot be used
   public static Optional<MigrationLocks> forRun(RunContext context, ResolvedPolicy policy)
       throws StorageSystemException {
-    var own = Migration.of(policy.settings());
+    var own = VolumeMigration.of(policy.settings());
     if (own.isPresent() && own.get().source().host().matches(context.name())) {
-      return take(context, own.get(), ofSnapshots(own.get()));
+      return tryAcquire(context, own.get(), ofSnapshots(own.get()));
     }
-    for (var migration : Migration.allOf(context.configuration())) {
+    for (var migration : VolumeMigration.allOf(context.configuration())) {
       if (migration.copies().id().equals(policy.id())) {
-        return take(context, migration, policy.id());
+        return tryAcquire(context, migration, policy.id());
       }
     }
     return Optional.of(new MigrationLocks(context.configuration()));
@@ -75,7 +75,7 @@ public final class MigrationLocks implements AutoCloseable {
   /// Acquires the lock for a manual run.
   ///
   /// @throws StorageSystemException if the lock is held or its file cannot be used
-  public static MigrationLocks forRunByHand(RunContext context, ResolvedPolicy policy)
+  public static MigrationLocks forManualRun(RunContext context, ResolvedPolicy policy)
       throws StorageSystemException {
     return forRun(context, policy)
         .orElseThrow(() ->
@@ -88,7 +88,7 @@ public final class MigrationLocks implements AutoCloseable {
   ///
   /// @return empty if the lock is held or the migration has ended
   /// @throws StorageSystemException if the lock file cannot be used
-  public static Optional<MigrationLocks> take(RunContext context, Migration migration, String name)
+  public static Optional<MigrationLocks> tryAcquire(RunContext context, VolumeMigration migration, String name)
       throws StorageSystemException {
     var taken = new MigrationLocks(context.configuration());
     if (!taken.add(name)) {
@@ -98,7 +98,7 @@ public final class MigrationLocks implements AutoCloseable {
       return Optional.of(taken);
     }
     try (taken) {
-      taken.forget(migration);
+      taken.deleteLockFiles(migration);
       return Optional.empty();
     }
   }
@@ -111,7 +111,7 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Deletes the files of a migration that has ended.
-  void forget(Migration ended) throws StorageSystemException {
+  void deleteLockFiles(VolumeMigration ended) throws StorageSystemException {
     for (var name : all(ended)) {
       locks.delete(name);
     }

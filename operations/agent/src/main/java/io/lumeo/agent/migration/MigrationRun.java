@@ -1,14 +1,14 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.Intent;
-import io.lumeo.agent.runs.CopyBacklog;
-import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.runs.ReplicationBacklog;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -17,7 +17,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
@@ -38,29 +38,29 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The manual operations on a [Migration]: validation, snapshot transfer and cancellation.
-/// [Cutover] finishes it. [Migrator] holds the locks meanwhile.
+/// The manual operations on a [VolumeMigration]: validation, snapshot transfer and cancellation.
+/// [MigrationCutover] finishes it. [VolumeMigrator] holds the locks meanwhile.
 ///
 /// @param context the context of the source host
 /// @param changes the change service, with the configured admission checks
 public record MigrationRun(
-    Migration migration,
+    VolumeMigration migration,
     RunContext context,
-    HostSetup target,
+    ManagedHost target,
     ChangeService changes,
-    Author author) {
+    ChangeAuthor author) {
 
   /// Checks that the migration can finish, without changing anything.
   ///
   /// @throws StorageSystemException if it cannot
   /// @throws IOException if the audit log cannot be written
   public void check() throws StorageSystemException, IOException {
-    check(here(), there());
+    check(readSource(), readTarget());
   }
 
   void check(Inventory here, CopyTarget there) throws StorageSystemException, IOException {
-    CopyRun.checkWithinReach(context.host());
-    CopyRun.checkWithinReach(target);
+    SnapshotCopyRun.checkReadable(context.host());
+    SnapshotCopyRun.checkReadable(target);
     var volume = volume(here);
     if (volume.kind() != Volume.Kind.THIN) {
       throw new StorageSystemException.Unsupported(
@@ -84,7 +84,7 @@ public record MigrationRun(
             there.pool().uuid(),
             isOwnName ? migration.draftName(there) + "2" : name,
             volume.sizeBytes(),
-            tagsOfPeople(volume));
+            userTags(volume));
     var _ = changes.dryRun(true).change(new ChangeRequest(target.system(), author, likeIt));
   }
 
@@ -100,12 +100,12 @@ public record MigrationRun(
   ///
   /// @throws StorageSystemException if the snapshot cannot be created
   public Volume snapshot() throws StorageSystemException {
-    return snapshot(here());
+    return snapshot(readSource());
   }
 
   Volume snapshot(Inventory here) throws StorageSystemException {
     var volume = volume(here);
-    var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
+    var run = new PolicyRunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
     tags.remove(VolumeTags.MANAGED); // the system adds it
     return snapshot(context.host(), here, volume, here.snapshotName(volume, context.now()), tags);
@@ -118,17 +118,17 @@ public record MigrationRun(
   /// @throws IOException if the audit log cannot be written
   public CopyResult catchUp(ProgressMonitor progress) throws StorageSystemException, IOException {
     long resumed = 0;
-    var here = here();
-    var there = there();
-    var begun = CopyBacklog.begun(there);
+    var here = readSource();
+    var there = readTarget();
+    var begun = ReplicationBacklog.partiallyCopied(there);
     for (var snapshot : snapshots(here)) {
       if (begun.contains(snapshot.uuid())) {
-        resumed += carry(snapshot, here, there, progress).transferredBytes();
-        here = here();
-        there = there();
+        resumed += transfer(snapshot, here, there, progress).transferredBytes();
+        here = readSource();
+        there = readTarget();
       }
     }
-    var last = carry(snapshot(here), here, there, progress);
+    var last = transfer(snapshot(here), here, there, progress);
     return new CopyResult(
         last.volume(),
         last.name(),
@@ -139,12 +139,12 @@ public record MigrationRun(
   }
 
   /// The inventories only supply names; the copier reads its own.
-  private CopyResult carry(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
+  private CopyResult transfer(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
     var job =
-        CopyRun.Job.of(
+        SnapshotCopyRun.Job.of(
             context.host(),
             here,
             snapshot,
@@ -166,11 +166,11 @@ public record MigrationRun(
     return recorded(
         "migration.cancel",
         () -> {
-          var here = settle(context.host());
+          var here = recover(context.host());
           var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
           CopyTarget there;
           try {
-            there = settleTarget();
+            there = recoverTarget();
           } catch (StorageSystemException failure) {
             return cancelWithoutTarget(fenced, failure);
           }
@@ -192,7 +192,7 @@ public record MigrationRun(
             unfence();
             left.addAll(deleteDrafts());
           }
-          left.addAll(deleteSnapshotsAndCopies(there()));
+          left.addAll(deleteSnapshotsAndCopies(readTarget()));
           return left;
         });
   }
@@ -223,11 +223,11 @@ public record MigrationRun(
         .formatted(migration.source().name(), migration.destination());
   }
 
-  Inventory here() throws StorageSystemException {
+  Inventory readSource() throws StorageSystemException {
     return context.system().basicInventory();
   }
 
-  CopyTarget there() throws StorageSystemException {
+  CopyTarget readTarget() throws StorageSystemException {
     return CopyTarget.on(target, migration.copies().pool());
   }
 
@@ -241,12 +241,12 @@ public record MigrationRun(
 
   /// The policy's, the oldest first.
   private List<Volume> snapshots(Inventory here) {
-    return CopyBacklog.made(ResolvedPolicy.of(migration.policy()), here).stream()
+    return ReplicationBacklog.policySnapshots(ResolvedPolicy.of(migration.policy()), here).stream()
         .sorted(Comparator.comparing(SnapshotCopier::takenAt))
         .toList();
   }
 
-  static SortedSet<String> tagsOfPeople(Volume volume) {
+  static SortedSet<String> userTags(Volume volume) {
     return volume.tags().stream()
         .filter(tag -> !VolumeTags.isInternal(tag))
         .collect(Collectors.toCollection(TreeSet::new));
@@ -254,17 +254,17 @@ public record MigrationRun(
 
   /// Takes a read-only snapshot under the wanted name, or a similar one.
   Volume snapshot(
-      HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
+      ManagedHost host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageSystemException {
     var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
         new Change.CreateSnapshot(
-            volume.uuid(), name, null, false, true, SnapshotTags.createdAs(tags, name, true));
-    return make(host, change, volume.uuid());
+            volume.uuid(), name, null, false, true, SnapshotTags.withCreationTags(tags, name, true));
+    return create(host, change, volume.uuid());
   }
 
   /// Applies a change and returns the volume that it created from the one with UUID `from`.
-  Volume make(HostSetup host, Change change, String from) throws StorageSystemException {
+  Volume create(ManagedHost host, Change change, String from) throws StorageSystemException {
     var touched = copyRun().applier().applyOrThrow(host.system(), change).volumes();
     return host.system().basicInventory().volumes().stream()
         .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
@@ -273,12 +273,12 @@ public record MigrationRun(
             () -> new NotFound("the new volume on %s no longer exists; try again".formatted(host.name())));
   }
 
-  void apply(HostSetup host, Change change) throws StorageSystemException {
+  void apply(ManagedHost host, Change change) throws StorageSystemException {
     copyRun().applier().applyOrThrow(host.system(), change);
   }
 
   /// Applies a change, unless the system does not support it.
-  void applyIfSupported(HostSetup host, Change change) throws StorageSystemException {
+  void applyIfSupported(ManagedHost host, Change change) throws StorageSystemException {
     try {
       apply(host, change);
     } catch (StorageSystemException.Unsupported _) {
@@ -296,9 +296,9 @@ public record MigrationRun(
   /// use again, or give a stale draft its name.
   ///
   /// @return the host afterwards
-  Inventory settle(HostSetup host) throws StorageSystemException {
+  Inventory recover(ManagedHost host) throws StorageSystemException {
     var seen = host.system().basicInventory();
-    for (var half : host.system().unfinishedPlans(seen)) {
+    for (var unfinished : host.system().unfinishedPlans(seen)) {
       var inventory = seen;
       Predicate<String> isOwn =
           uuid ->
@@ -308,7 +308,7 @@ public record MigrationRun(
                       .filter(one -> one.tags().contains(migration.tag()))
                       .isPresent();
       var isOfFinish =
-          switch (half.plan().change()) {
+          switch (unfinished.plan().change()) {
             case Change.Rename rename -> isOwn.test(rename.volume());
             case Change.Activate activate -> isOwn.test(activate.volume());
             case Change.CreateSnapshot snapshot -> isOwn.test(snapshot.volume());
@@ -319,18 +319,18 @@ public record MigrationRun(
             default -> false;
           };
       if (isOfFinish) {
-        changes.finish(host.system(), author, half, ProgressMonitor.none());
+        changes.finish(host.system(), author, unfinished, ProgressMonitor.none());
         seen = host.system().basicInventory();
       }
     }
     return seen;
   }
 
-  CopyTarget settleTarget() throws StorageSystemException {
-    return CopyTarget.in(target, settle(target), migration.copies().pool());
+  CopyTarget recoverTarget() throws StorageSystemException {
+    return CopyTarget.in(target, recover(target), migration.copies().pool());
   }
 
-  /// Gives the old volume the [tag][Migration#departureTag] that precedes the commit.
+  /// Gives the old volume the [tag][VolumeMigration#departureTag] that precedes the commit.
   void markDeparture() throws StorageSystemException {
     var tag = new TreeSet<>(List.of(migration.departureTag()));
     apply(context.host(), new Change.SetTags(migration.settings().volume(), tag, new TreeSet<>()));
@@ -346,7 +346,7 @@ public record MigrationRun(
 
   /// The name comes last, so that an interruption leaves it fenced.
   void unfence() throws StorageSystemException {
-    var here = here();
+    var here = readSource();
     unmarkDeparture(here);
     var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
     if (fenced.isPresent()) {
@@ -360,9 +360,9 @@ public record MigrationRun(
   ///
   /// @return what stays, in sentences
   List<String> deleteDrafts() throws StorageSystemException {
-    var here = here();
+    var here = readSource();
     unmarkDeparture(here);
-    var there = there();
+    var there = readTarget();
     var draft = migration.draftName(there);
     Predicate<Volume> isOwn = one -> one.tags().contains(migration.tag());
     var left = new ArrayList<>(delete(target, there.inventory(), isOwn.and(Volume::isSnapshot)));
@@ -389,13 +389,13 @@ public record MigrationRun(
         && (volume.isSnapshot() || VolumeTags.isIncompleteCopy(volume.tags()));
   }
 
-  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageSystemException {
+  private List<String> delete(ManagedHost host, Predicate<Volume> unwanted) throws StorageSystemException {
     return delete(host, host.system().basicInventory(), unwanted);
   }
 
   /// Deletes newest first, since each may depend on the previous one. Volumes that are in use or
   /// have other holds are kept.
-  private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted)
+  private List<String> delete(ManagedHost host, Inventory seen, Predicate<Volume> unwanted)
       throws StorageSystemException {
     var hold = new TreeSet<>(List.of(VolumeTags.hold(migration.copies().id())));
     var left = new ArrayList<String>();
@@ -423,8 +423,8 @@ public record MigrationRun(
     return left;
   }
 
-  private CopyRun copyRun() {
-    return new CopyRun(changes, context.state().recorder(), author);
+  private SnapshotCopyRun copyRun() {
+    return new SnapshotCopyRun(changes, context.state().recorder(), author);
   }
 
   /// Work on a migration.
@@ -439,17 +439,17 @@ public record MigrationRun(
     var recorder = context.state().recorder();
     var targets = List.of(migration.settings().volume());
     var intent =
-        new Intent(author.actor(), author.source(), verb, context.name(), targets)
-            .called(migration.source().name().text());
+        new AuditIntent(author.actor(), author.source(), verb, context.name(), targets)
+            .withName(migration.source().name().text());
     var reason = "%s: %s".formatted(author.reason(), migration.policy().title());
-    var pending = recorder.announce(intent, reason);
+    var pending = recorder.recordIntent(intent, reason);
     T done;
     try {
       done = work.run();
     } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
       var result =
           e instanceof StorageSystemException failure
-              ? ActionResult.notBegun(failure).auditResult()
+              ? ActionResult.notStarted(failure).auditResult()
               : AuditResult.FAILED;
       pending.end(List.of(recorder.line(intent, result, reason + "; " + e.getMessage())));
       throw e;

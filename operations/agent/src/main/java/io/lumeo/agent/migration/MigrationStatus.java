@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A [Migration] at a glance, as commands and REST show it.
+/// A [VolumeMigration] at a glance, as commands and REST show it.
 ///
 /// @param volume the uuid of the one that moves
 /// @param from its address at the start
 /// @param to the address that it is to have
 /// @param copiedUpTo when the newest snapshot was taken that has arrived; null if none has
-/// @param toCarryBytes of the newest snapshot; null if there is none
+/// @param pendingBytes of the newest snapshot; null if there is none
 public record MigrationStatus(
     String id,
     String volume,
@@ -18,7 +18,7 @@ public record MigrationStatus(
     String to,
     State state,
     @Nullable Instant copiedUpTo,
-    @Nullable Long toCarryBytes) {
+    @Nullable Long pendingBytes) {
 
   /// The state of a migration.
   public enum State {
@@ -30,23 +30,23 @@ public record MigrationStatus(
     UNKNOWN
   }
 
-  public static MigrationStatus of(Migration migration, MigrationLag lag) {
+  public static MigrationStatus of(VolumeMigration migration, MigrationLag lag) {
     var upTo = lag.copiedUpTo();
     var state = migration.policy().enabled() ? State.COPYING : State.PAUSED;
     return of(
         migration,
         lag.isFinishing() ? State.FINISHING : state,
         upTo == null ? null : upTo.truncatedTo(ChronoUnit.SECONDS),
-        lag.toCarryBytes());
+        lag.pendingBytes());
   }
 
   /// Creates a status without querying the hosts.
-  public static MigrationStatus of(Migration migration, State state) {
+  public static MigrationStatus of(VolumeMigration migration, State state) {
     return of(migration, state, null, null);
   }
 
   private static MigrationStatus of(
-      Migration migration, State state, @Nullable Instant upTo, @Nullable Long toCarryBytes) {
+      VolumeMigration migration, State state, @Nullable Instant upTo, @Nullable Long pendingBytes) {
     var source = migration.source();
     return new MigrationStatus(
         migration.id(),
@@ -55,6 +55,6 @@ public record MigrationStatus(
         migration.destination(),
         state,
         upTo,
-        toCarryBytes);
+        pendingBytes);
   }
 }

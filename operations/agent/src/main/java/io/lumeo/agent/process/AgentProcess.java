@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 /// Runs an agent as its own process: SIGHUP reloads, SIGTERM and SIGINT stop.
 public final class AgentProcess {
   /// How often the heap is checked.
-  private static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(15);
+  private static final Duration HEAP_CHECK_INTERVAL = Duration.ofSeconds(15);
 
   private AgentProcess() {}
 
@@ -19,8 +19,8 @@ public final class AgentProcess {
   /// @param file the configuration's main file
   /// @throws IOException if it does not start, with the reason
   /// @throws InterruptedException if the thread is interrupted
-  public static void run(Path file, Agent.Parts parts) throws IOException, InterruptedException {
-    run(file, parts, Signals::on, Supervisor.ofProcess());
+  public static void run(Path file, Agent.Dependencies dependencies) throws IOException, InterruptedException {
+    run(file, dependencies, SignalHandlers::on, SystemdNotifier.ofProcess());
   }
 
   /// Runs an agent with the given signal registration and supervisor.
@@ -28,17 +28,17 @@ public final class AgentProcess {
   /// @throws IOException if it cannot start
   /// @throws InterruptedException if the thread is interrupted
   public static void run(
-      Path file, Agent.Parts parts, BiConsumer<String, Runnable> signals, Supervisor supervisor)
+      Path file, Agent.Dependencies dependencies, BiConsumer<String, Runnable> signals, SystemdNotifier supervisor)
       throws IOException, InterruptedException {
     var ended = new CountDownLatch(1);
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
     var reloads = new PendingReload();
-    signals.accept("HUP", reloads::ask);
-    signals.accept(Signals.RELOAD, reloads::ask);
-    try (var agent = Agent.open(file, parts);
-        var _ = HeapWatch.begin(HEAP_WATCHED_EVERY)) {
-      reloads.to(agent::reload);
+    signals.accept("HUP", reloads::request);
+    signals.accept(SignalHandlers.RELOAD, reloads::request);
+    try (var agent = Agent.open(file, dependencies);
+        var _ = HeapTrimmer.start(HEAP_CHECK_INTERVAL)) {
+      reloads.connect(agent::reload);
       Runtime.getRuntime()
           .addShutdownHook(
               new Thread(

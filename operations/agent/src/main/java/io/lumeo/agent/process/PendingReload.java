@@ -10,7 +10,7 @@ public final class PendingReload {
   public PendingReload() {}
 
   /// Requests a reload, now or once the agent exists.
-  public synchronized void ask() {
+  public synchronized void request() {
     if (agent == null) {
       missed = true;
     } else {
@@ -21,7 +21,7 @@ public final class PendingReload {
   /// Connects the agent.
   ///
   /// @param reload has it reload, and returns at once
-  public synchronized void to(Runnable reload) {
+  public synchronized void connect(Runnable reload) {
     agent = reload;
     if (missed) {
       reload.run();

@@ -33,7 +33,7 @@ public record ProcessIdentity(long id, long startTicks) {
   }
 
   /// Whether it is another process than this one, and has not ended.
-  public boolean isElsewhere() {
+  public boolean isOtherLiveProcess() {
     return id != SELF.id && ProcessHandle.of(id).isPresent() && of(id).equals(this);
   }
 }

@@ -9,34 +9,34 @@ import java.util.TreeMap;
 
 /// Exponential backoff for failed actions, per object: one minute, doubling up to a limit.
 final class Backoff {
-  private static final Duration SHORTEST = Duration.ofMinutes(1);
+  private static final Duration MIN_DELAY = Duration.ofMinutes(1);
 
   private final TimeSource time;
-  private final Duration longest;
+  private final Duration maxDelay;
   private final SortedMap<String, Failure> failures = new TreeMap<>();
 
   private record Failure(int times, long nanos, String reason) {}
 
-  Backoff(TimeSource time, Duration longest) {
+  Backoff(TimeSource time, Duration maxDelay) {
     this.time = time;
-    this.longest = longest;
+    this.maxDelay = maxDelay;
   }
 
   /// The remaining delay; zero for none.
-  Duration pause(String what) {
-    var failure = failures.get(what);
+  Duration pause(String key) {
+    var failure = failures.get(key);
     if (failure == null) {
       return Duration.ZERO;
     }
-    var pause = SHORTEST.multipliedBy(1L << Math.min(failure.times() - 1, 6));
+    var pause = MIN_DELAY.multipliedBy(1L << Math.min(failure.times() - 1, 6));
     var left =
-        (pause.compareTo(longest) < 0 ? pause : longest).minusNanos(time.nanos() - failure.nanos());
+        (pause.compareTo(maxDelay) < 0 ? pause : maxDelay).minusNanos(time.nanos() - failure.nanos());
     return left.isNegative() ? Duration.ZERO : left;
   }
 
   /// The number of consecutive failures.
-  int failures(String what) {
-    var failure = failures.get(what);
+  int failures(String key) {
+    var failure = failures.get(key);
     return failure == null ? 0 : failure.times();
   }
 
@@ -45,12 +45,12 @@ final class Backoff {
     return failures.values().stream().map(Failure::reason).distinct().toList();
   }
 
-  void failed(String what, String reason) {
-    failures.put(what, new Failure(failures(what) + 1, time.nanos(), reason));
+  void failed(String key, String reason) {
+    failures.put(key, new Failure(failures(key) + 1, time.nanos(), reason));
   }
 
-  void succeeded(String what) {
-    failures.remove(what);
+  void succeeded(String key) {
+    failures.remove(key);
   }
 
   /// Forgets objects that are no longer attempted.

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Task;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import java.time.Instant;
@@ -23,13 +23,13 @@ public record CopyStatus(
   }
 
   private static Optional<CopyStatus> of(RunHistory runs, CopySettings copies, String host) {
-    var task = Task.copy(copies.id());
+    var task = RecurringTask.copy(copies.id());
     return runs.firstSeen(task, host)
         .map(begunAt ->
             new CopyStatus(
                 copies,
                 host,
                 begunAt,
-                runs.settledUpTo(task, host).filter(Replicator::isReached).orElse(null)));
+                runs.findHandledUpTo(task, host).filter(SnapshotReplicator::isReached).orElse(null)));
   }
 }

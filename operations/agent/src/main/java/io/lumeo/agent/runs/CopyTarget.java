@@ -1,6 +1,6 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -18,19 +18,19 @@ import java.util.stream.Collectors;
 ///
 /// @param inventory of the host, with what is there already
 /// @param pool that holds them: one of LVM's thin pools, or one of Lumeo's own
-public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
+public record CopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
   /// Finds the destination pool on a host.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
   /// @throws StorageSystemException if the host cannot be looked at, or has no such pool
-  public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageSystemException {
+  public static CopyTarget on(ManagedHost host, Optional<String> pool) throws StorageSystemException {
     return in(host, host.system().basicInventory(), pool);
   }
 
   /// Finds the destination pool in a given inventory.
   ///
   /// @throws StorageSystemException if no pool or more than one pool matches
-  public static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
+  public static CopyTarget in(ManagedHost host, Inventory inventory, Optional<String> pool)
       throws StorageSystemException {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =

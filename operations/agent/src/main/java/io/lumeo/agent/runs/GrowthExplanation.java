@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 public record GrowthExplanation(
     String host, String object, String decision, String reason, List<String> hints) {
 
-  /// Decides as [GrowthRun] does.
-  public static GrowthExplanation of(String host, GrowthItem item, Instant now) {
+  /// Decides as [AutoExtendRun] does.
+  public static GrowthExplanation of(String host, AutoExtendCandidate item, Instant now) {
     var decision = item.decide(now);
     return new GrowthExplanation(
         host, item.name(), kind(decision), decision.reason(), hints(decision));
@@ -22,17 +22,17 @@ public record GrowthExplanation(
 
   private static List<String> hints(GrowthDecision decision) {
     return switch (decision) {
-      case GrowthDecision.Blocked blocked -> blocked.help();
+      case GrowthDecision.Blocked blocked -> blocked.suggestions();
       case GrowthDecision.Delegated delegated ->
-          Stream.concat(delegated.warnings().stream(), delegated.beyond().stream()).toList();
+          Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream()).toList();
       case GrowthDecision.AddDevices add -> add.devices();
-      case GrowthDecision.Nothing _, GrowthDecision.Grow _ -> List.of();
+      case GrowthDecision.NoAction _, GrowthDecision.Grow _ -> List.of();
     };
   }
 
   private static String kind(GrowthDecision decision) {
     return switch (decision) {
-      case GrowthDecision.Nothing _ -> "nothing";
+      case GrowthDecision.NoAction _ -> "nothing";
       case GrowthDecision.Grow _ -> "grow";
       case GrowthDecision.AddDevices _ -> "add-devices";
       case GrowthDecision.Blocked _ -> "blocked";

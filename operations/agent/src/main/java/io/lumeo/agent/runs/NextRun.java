@@ -1,6 +1,6 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.policies.Timetable;
+import io.lumeo.policies.JobSchedule;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,12 +14,12 @@ public record NextRun(String policy, Instant scheduled, Instant due, String loca
 
   /// Those that are due after `now`, soonest first. One that is scheduled already may be among
   /// them, since it is due only after its jitter.
-  public static List<NextRun> of(String policy, Timetable timetable, Instant now, int count) {
+  public static List<NextRun> of(String policy, JobSchedule timetable, Instant now, int count) {
     var runs = new ArrayList<NextRun>();
     for (var at = timetable.newestDue(now); runs.size() < count; ) {
       at = timetable.next(at);
       if (timetable.dueAt(at).isAfter(now)) {
-        runs.add(new NextRun(policy, at, timetable.dueAt(at), timetable.show(at)));
+        runs.add(new NextRun(policy, at, timetable.dueAt(at), timetable.format(at)));
       }
     }
     return List.copyOf(runs);

@@ -2,7 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -39,7 +39,7 @@ public record PolicyStatus(
 
   public static PolicyStatus of(
       RunHistory runs, Configuration configuration, PolicySettings policy) {
-    var task = Task.snapshot(policy.id());
+    var task = RecurringTask.snapshot(policy.id());
     var hosts = configuration.hosts().stream().map(HostSettings::name).toList();
     return new PolicyStatus(
         hosts.stream()

@@ -1,11 +1,11 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.policies.SnapshotFacts;
-import io.lumeo.policies.Timetable;
+import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.JobSchedule;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /// A configured policy, with its schedule parsed.
 ///
 /// @param timetable of its snapshots
-public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
+public record ResolvedPolicy(PolicySettings settings, JobSchedule timetable) {
 
   public static ResolvedPolicy of(PolicySettings settings) {
     return new ResolvedPolicy(settings, settings.timetable().of(settings.id()));
@@ -38,7 +38,7 @@ public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
 
   /// The volumes that it selects on a host. A migration stays with its volume, whatever its name.
   public List<Volume> volumes(String host, Inventory inventory) {
-    var migration = Migration.of(settings).orElse(null);
+    var migration = VolumeMigration.of(settings).orElse(null);
     if (migration != null) {
       return migration.volumeIn(inventory).stream()
           .filter(volume ->
@@ -64,7 +64,7 @@ public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
   SortedSet<String> ownVolumes(Inventory inventory) {
     return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot -> id().equals(snapshot.owner()))
-        .map(SnapshotFacts::volume)
+        .map(RetentionCandidate::volume)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.policies.RetentionPlan.Verdict;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -38,24 +38,24 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
   /// Explains what was found on a host.
   public static RetentionExplanation of(
       List<ResolvedPolicy> policies, Inventory inventory, Instant now) {
-    var told = new HashSet<String>();
+    var reported = new HashSet<String>();
     var lines = new ArrayList<Line>();
     var warnings = new ArrayList<String>();
     var others = new ArrayList<Verdict>();
-    for (var terms : policies) {
-      var plan = RetentionRun.plan(terms, inventory, Set.of(), now, Duration.ZERO);
+    for (var policy : policies) {
+      var plan = RetentionRun.plan(policy, inventory, Set.of(), now, Duration.ZERO);
       warnings.addAll(plan.warnings());
       for (var verdict : plan.verdicts()) {
-        if (!terms.id().equals(verdict.snapshot().owner())) {
+        if (!policy.id().equals(verdict.snapshot().owner())) {
           others.add(verdict);
-        } else if (told.add(verdict.snapshot().uuid())) {
+        } else if (reported.add(verdict.snapshot().uuid())) {
           lines.add(line(inventory, verdict));
         }
       }
     }
     for (var verdict : others) {
       // Each policy also reports other owners' snapshots as kept, with the reason.
-      if (told.add(verdict.snapshot().uuid())) {
+      if (reported.add(verdict.snapshot().uuid())) {
         lines.add(line(inventory, verdict));
       }
     }
@@ -81,7 +81,7 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
   }
 
   /// A copy names its source volume itself.
-  private static Optional<String> volumeElsewhere(Inventory inventory, SnapshotFacts copy) {
+  private static Optional<String> volumeElsewhere(Inventory inventory, RetentionCandidate copy) {
     return inventory.volume(copy.uuid()).map(Volume::tags).flatMap(VolumeTags::copiedFromIn);
   }
 }

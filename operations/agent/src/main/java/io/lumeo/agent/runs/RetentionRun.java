@@ -1,14 +1,14 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.Retention;
+import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.RetentionPlan;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 /// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
 /// explanations show the same plan.
 public final class RetentionRun {
-  private static final Set<SnapshotFacts.State> LOST = Set.of(SnapshotFacts.State.INVALID);
+  private static final Set<RetentionCandidate.State> LOST = Set.of(RetentionCandidate.State.INVALID);
 
   private static final System.Logger LOG = System.getLogger(RetentionRun.class.getName());
 
@@ -50,7 +50,7 @@ public final class RetentionRun {
       Set<String> inspected,
       Instant now,
       Duration clockMoved) {
-    return Retention.plan(
+    return RetentionPlanner.plan(
         VolumeSelection.snapshots(inventory, inspected), policy.retention(), now, clockMoved);
   }
 
@@ -58,9 +58,9 @@ public final class RetentionRun {
   /// left out.
   ///
   /// @param known the ids of the policies that there are
-  public static SortedMap<String, List<SnapshotFacts>> leftBehind(
+  public static SortedMap<String, List<RetentionCandidate>> orphanedSnapshots(
       Inventory inventory, Set<String> known) {
-    var left = new TreeMap<String, List<SnapshotFacts>>();
+    var left = new TreeMap<String, List<RetentionCandidate>>();
     for (var volume : VolumeSelection.snapshotVolumes(inventory).toList()) {
       var snapshot = VolumeSelection.facts(volume);
       var run = SnapshotTags.run(volume.tags()); // none of another installation's
@@ -74,23 +74,23 @@ public final class RetentionRun {
     return left;
   }
 
-  /// The ids of the removed policies that have [left snapshots][#leftBehind] on any of the systems.
+  /// The ids of the removed policies that have [left snapshots][#orphanedSnapshots] on any of the systems.
   public static Set<String> formerPolicies(Collection<Inventory> systems, Set<String> known) {
     return systems.stream()
-        .flatMap(inventory -> leftBehind(inventory, known).keySet().stream())
+        .flatMap(inventory -> orphanedSnapshots(inventory, known).keySet().stream())
         .collect(Collectors.toSet());
   }
 
   /// Deletes the orphaned snapshots of a removed policy, except those in use.
   ///
-  /// @param left of it, from [#leftBehind]
+  /// @param left of it, from [#orphanedSnapshots]
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport runLeftBehind(Inventory inventory, List<SnapshotFacts> left) throws IOException {
+  public RunReport deleteOrphaned(Inventory inventory, List<RetentionCandidate> left) throws IOException {
     var report = new RunReport();
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
         report.add(snapshot.name(), delete(inventory, snapshot, "its policy is gone"));
-      } else if (snapshot.states().contains(SnapshotFacts.State.MODIFIED)) {
+      } else if (snapshot.states().contains(RetentionCandidate.State.MODIFIED)) {
         report.add(
             snapshot.name(),
             release(context.host(), inventory.volume(snapshot.uuid()).orElseThrow()));
@@ -104,25 +104,25 @@ public final class RetentionRun {
   /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
   public RunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
-    try (var _ = MigrationLocks.forRunByHand(context, policy)) {
+    try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runAfter(new RunReport(), policy);
     }
   }
 
   /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
-  RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageSystemException, IOException {
+  RunReport runAfter(RunReport created, ResolvedPolicy policy) throws StorageSystemException, IOException {
     var now = context.now();
     var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
-    for (var line : made.lines()) {
-      if (line.result() instanceof ActionResult.Would(var plan)) {
+    for (var line : created.lines()) {
+      if (line.result() instanceof ActionResult.DryRun(var plan)) {
         for (var change : snapshotsIn(plan.change())) {
-          snapshots.add(SnapshotFacts.planned(change.name(), change.volume(), now, policy.id()));
+          snapshots.add(RetentionCandidate.planned(change.name(), change.volume(), now, policy.id()));
         }
       }
     }
-    var plan = Retention.plan(snapshots, policy.retention(), now, context.clockMoved().get());
+    var plan = RetentionPlanner.plan(snapshots, policy.retention(), now, context.clockMoved().get());
     var report = new RunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {
@@ -148,26 +148,26 @@ public final class RetentionRun {
   /// The snapshots to release from a policy. One without capabilities cannot be changed now: a
   /// rollback may have renamed it for a merge.
   static List<Volume> modified(ResolvedPolicy policy, Inventory inventory) {
-    return CopyBacklog.made(policy, inventory).stream()
+    return ReplicationBacklog.policySnapshots(policy, inventory).stream()
         .filter(snapshot -> SnapshotTags.isModified(snapshot) && !snapshot.capabilities().isEmpty())
         .toList();
   }
 
   /// Releases a snapshot from its policy, with a warning in the result, the audit log and the log.
-  ActionResult release(HostSetup host, Volume snapshot) throws IOException {
+  ActionResult release(ManagedHost host, Volume snapshot) throws IOException {
     var owner = VolumeSelection.facts(snapshot).owner();
     var warning =
         "warning: %s was renamed or made writable, so policy %s has released it; delete it yourself when it is no longer needed"
             .formatted(snapshot.name(), owner);
     var intent =
-        Intent.scheduled("policy:" + owner, "snapshot.release", host.name(), snapshot.uuid())
-            .called(snapshot.name());
+        AuditIntent.scheduled("policy:" + owner, "snapshot.release", host.name(), snapshot.uuid())
+            .withName(snapshot.name());
     var result =
         context
             .state()
             .changes()
             .attempt(host.system(), intent, release(snapshot), warning, ProgressMonitor.none());
-    if (!result.isGood() || context.isDry()) {
+    if (!result.isSuccess() || context.isDry()) {
       return result;
     }
     LOG.log(System.Logger.Level.WARNING, warning);
@@ -188,7 +188,7 @@ public final class RetentionRun {
     };
   }
 
-  private ActionResult delete(Inventory inventory, SnapshotFacts snapshot, String reason)
+  private ActionResult delete(Inventory inventory, RetentionCandidate snapshot, String reason)
       throws IOException {
     var trash = context.configuration().trash();
     var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
@@ -196,7 +196,7 @@ public final class RetentionRun {
     return context.attempt(
         context
             .intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid())
-            .called(snapshot.name()),
+            .withName(snapshot.name()),
         new Change.Trash(snapshot.uuid(), timeToLive),
         "%s: %s".formatted(snapshot.name(), reason));
   }

@@ -37,7 +37,7 @@ public final class RunReport {
     if (tried.isEmpty() && !lines.isEmpty()) {
       return RunRecord.Result.REFUSED;
     }
-    var good = tried.stream().filter(line -> line.result().isGood()).count();
+    var good = tried.stream().filter(line -> line.result().isSuccess()).count();
     if (good == tried.size()) {
       return RunRecord.Result.DONE;
     }
@@ -62,15 +62,15 @@ public final class RunReport {
   public String detail() {
     var bad =
         lines.stream()
-            .filter(line -> !line.result().isGood())
-            .map(line -> line.object() + ": " + line.result().words())
+            .filter(line -> !line.result().isSuccess())
+            .map(line -> line.object() + ": " + line.result().message())
             .toList();
     if (!bad.isEmpty()) {
       return String.join("; ", bad);
     }
     return switch (lines.size()) {
       case 0 -> "there was nothing to do";
-      case 1 -> lines.getFirst().object() + ": " + lines.getFirst().result().words();
+      case 1 -> lines.getFirst().object() + ": " + lines.getFirst().result().message();
       default -> "%d done".formatted(lines.size());
     };
   }

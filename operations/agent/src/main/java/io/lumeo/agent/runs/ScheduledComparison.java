@@ -2,7 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.CopySettings;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.TreeMap;
 
 /// Compares one policy's copies with their source snapshots on the schedule of its `comparison`. It
-/// runs on the thread of the [Replicator], so it never overlaps with a copy.
+/// runs on the thread of the [SnapshotReplicator], so it never overlaps with a copy.
 ///
 /// @param context of the host that has the snapshots
 record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettings settings) {
@@ -31,13 +31,13 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
   ///
   /// @return when the next one is due, or now if this one ran: diverged copies must be replaced
   /// @throws IOException if it cannot be recorded
-  Instant runIfDue(CopyRun copies, Inventory here, CopyTarget there, ProgressMonitor progress)
+  Instant runIfDue(SnapshotCopyRun copies, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws IOException {
     var timetable = settings.comparison().orElse(null);
     if (timetable == null) {
       return Instant.MAX;
     }
-    for (var run : context.history().underWay(context.name())) {
+    for (var run : context.history().inProgress(context.name())) {
       if (run.task().equals(task())) {
         context.end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
       }
@@ -59,7 +59,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
         // The comparison itself has worked. The tags on the copies keep the alert firing.
         report.add(name, new ActionResult.Done(PlanOutcome.Result.DONE, diverged.getMessage()));
       } catch (StorageSystemException failure) {
-        report.add(name, ActionResult.notBegun(failure));
+        report.add(name, ActionResult.notStarted(failure));
       }
     }
     context.end(
@@ -78,7 +78,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
             .map(copy -> there.inventory().distinctNameOf(copy))
             .toList();
     if (!diverged.isEmpty()) {
-      problems.add(CopyRun.divergence(there, diverged));
+      problems.add(SnapshotCopyRun.divergence(there, diverged));
     }
     settings
         .comparison()
@@ -100,16 +100,16 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
   }
 
   private Collection<Volume> oneCopiedPerVolume(Inventory here, CopyTarget there) {
-    var copied = CopyBacklog.present(there);
+    var copied = ReplicationBacklog.present(there);
     var byVolume = new TreeMap<String, Volume>();
-    CopyBacklog.made(policy, here).stream()
+    ReplicationBacklog.policySnapshots(policy, here).stream()
         .filter(snapshot -> copied.contains(snapshot.uuid()))
         .sorted(Comparator.comparing(SnapshotCopier::takenAt))
         .forEach(snapshot -> byVolume.put(SnapshotCopier.originOf(snapshot), snapshot));
     return byVolume.values();
   }
 
-  private Task task() {
-    return Task.comparison(settings.id());
+  private RecurringTask task() {
+    return RecurringTask.comparison(settings.id());
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.configuration.settings.VerificationSettings;
@@ -34,7 +34,7 @@ public final class ScheduledMaintenance {
   /// @throws IOException if something cannot be recorded
   public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
       throws StorageSystemException, IOException, InterruptedException {
-    giveUpInterrupted();
+    endInterrupted();
     var next = Instant.MAX;
     var verified =
         policies.stream()
@@ -59,14 +59,14 @@ public final class ScheduledMaintenance {
   }
 
   /// Interrupted verifications and trims need no resuming; the next run is as good.
-  private void giveUpInterrupted() throws IOException {
-    for (var run : context.history().underWay(context.name())) {
+  private void endInterrupted() throws IOException {
+    for (var run : context.history().inProgress(context.name())) {
       switch (run.task().kind()) {
         case VERIFICATION, TRIM -> {
           context
               .state()
               .recorder()
-              .note(
+              .recordEvent(
                   context.intent("agent", "run.interrupted", run.task().toString()),
                   AuditResult.FAILED,
                   "the run of %s was interrupted".formatted(run.scheduledAt()));
@@ -81,7 +81,7 @@ public final class ScheduledMaintenance {
 
   private Instant verify(ResolvedPolicy policy, VerificationSettings settings, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
-    var task = Task.verification(policy.id());
+    var task = RecurringTask.verification(policy.id());
     var selected = policy.volumes(context.name(), inventory);
     if (!selected.isEmpty()) {
       // Its schedule begins now at the latest.
@@ -93,7 +93,7 @@ public final class ScheduledMaintenance {
     }
     var due = context.beginDue(task, policy.actor(), settings.timetable().of(policy.id()));
     if (due.run().isPresent()) {
-      var deadline = new Deadline(context.state().time(), settings.deadline(), context.stopping());
+      var deadline = new RunDeadline(context.state().time(), settings.deadline(), context.stopping());
       var report = new VerificationRun(context, deadline).run(policy, settings, volumes);
       // A verification cancelled by shutdown says nothing about any snapshot.
       var isCut = report.result() != RunRecord.Result.DONE && context.isStopping();
@@ -110,24 +110,24 @@ public final class ScheduledMaintenance {
     if (policy.isOfCopies()) {
       return policy.ownVolumes(inventory);
     }
-    var made = policy.timetable().newestDue(context.now().minus(SNAPSHOT_GRACE));
+    var lastDue = policy.timetable().newestDue(context.now().minus(SNAPSHOT_GRACE));
     var hasRun =
         context
             .history()
-            .firstSeen(Task.snapshot(policy.id()), context.name())
-            .filter(made::isBefore)
+            .firstSeen(RecurringTask.snapshot(policy.id()), context.name())
+            .filter(lastDue::isBefore)
             .isEmpty();
     return VolumeSelection.uuids(
         volumes.stream()
             .filter(volume ->
-                (hasRun && !isYounger(volume, made))
+                (hasRun && !isYounger(volume, lastDue))
                     || VerificationRun.newest(inventory, policy, volume.uuid()).isPresent())
             .toList());
   }
 
-  private static boolean isYounger(Volume volume, Instant made) {
+  private static boolean isYounger(Volume volume, Instant lastDue) {
     var created = volume.createdAt();
-    return created != null && created.isAfter(made);
+    return created != null && created.isAfter(lastDue);
   }
 
   private Instant trim(TrimSettings settings, Inventory inventory)
@@ -137,7 +137,7 @@ public final class ScheduledMaintenance {
     if (volumes.isEmpty()) {
       return Instant.MAX;
     }
-    var due = context.beginDue(Task.trim(name), "trim:" + name, settings.timetable().of(name));
+    var due = context.beginDue(RecurringTask.trim(name), "trim:" + name, settings.timetable().of(name));
     if (due.run().isPresent()) {
       var trimmed = TrimRun.run(context, settings, volumes);
       context.end(due.run().get(), trimmed.report().result(), trimmed.detail());

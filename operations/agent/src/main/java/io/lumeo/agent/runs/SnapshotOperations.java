@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
@@ -35,8 +35,8 @@ public record SnapshotOperations(
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
   /// @return the result; for a volume in use it says when the rollback takes effect
   /// @throws IOException if it cannot be recorded
-  public ActionResult inPlace(
-      HostSetup host,
+  public ActionResult rollBack(
+      ManagedHost host,
       Inventory inventory,
       Volume volume,
       Volume snapshot,
@@ -56,7 +56,7 @@ public record SnapshotOperations(
   /// Makes a new volume of a snapshot.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult toNewVolume(HostSetup host, Volume snapshot, String name, ProgressMonitor progress)
+  public ActionResult createClone(ManagedHost host, Volume snapshot, String name, ProgressMonitor progress)
       throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
@@ -70,13 +70,13 @@ public record SnapshotOperations(
   /// @param directory where they are copied to, on the host that has the snapshot
   /// @throws StorageSystemException if the snapshot cannot be looked into
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
-  public InspectionReport files(
-      HostSetup host, Volume snapshot, List<String> files, Path directory, ProgressMonitor progress)
+  public InspectionReport restoreFiles(
+      ManagedHost host, Volume snapshot, List<String> files, Path directory, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
         new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
-    var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
-    return copyOut(host, request, what, progress);
+    var description = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
+    return copyOut(host, request, description, progress);
   }
 
   /// Copies one regular file from a snapshot into `target`, an existing local file.
@@ -84,7 +84,7 @@ public record SnapshotOperations(
   /// @throws StorageSystemException if the snapshot cannot be read
   /// @throws IOException if the audit log cannot be written
   public InspectionReport download(
-      HostSetup host, Volume snapshot, String file, Path target, ProgressMonitor progress)
+      ManagedHost host, Volume snapshot, String file, Path target, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
         new InspectionRequest(
@@ -94,23 +94,23 @@ public record SnapshotOperations(
   }
 
   private InspectionReport copyOut(
-      HostSetup host, InspectionRequest request, String what, ProgressMonitor progress)
+      ManagedHost host, InspectionRequest request, String description, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
-      recorder.note(intent, AuditResult.DRY_RUN, what);
+      recorder.recordEvent(intent, AuditResult.DRY_RUN, description);
       return new InspectionReport(List.of(), List.of());
     }
-    var pending = recorder.announce(intent, what);
+    var pending = recorder.recordIntent(intent, description);
     try {
       var inspection = host.system().inspect(request, progress);
       var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
-      var words = "%s: %d copied".formatted(what, inspection.copied().size());
-      pending.end(List.of(recorder.line(intent, result, words)));
+      var message = "%s: %d copied".formatted(description, inspection.copied().size());
+      pending.end(List.of(recorder.line(intent, result, message)));
       return inspection;
     } catch (StorageSystemException | RuntimeException failure) {
-      var words = "%s: %s".formatted(what, failure.getMessage());
-      pending.end(List.of(recorder.line(intent, AuditResult.FAILED, words)));
+      var message = "%s: %s".formatted(description, failure.getMessage());
+      pending.end(List.of(recorder.line(intent, AuditResult.FAILED, message)));
       throw failure;
     }
   }
@@ -119,19 +119,19 @@ public record SnapshotOperations(
   ///
   /// @param name who or what holds it; letters, digits and `_+.-`
   /// @throws IOException if it cannot be recorded
-  public ActionResult hold(HostSetup host, Volume snapshot, String name) throws IOException {
+  public ActionResult hold(ManagedHost host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.hold", snapshot, Set.of(VolumeTags.hold(name)), Set.of(), name);
   }
 
   /// Releases a hold.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult release(HostSetup host, Volume snapshot, String name) throws IOException {
+  public ActionResult release(ManagedHost host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(VolumeTags.hold(name)), name);
   }
 
   private ActionResult tag(
-      HostSetup host,
+      ManagedHost host,
       String verb,
       Volume snapshot,
       Set<String> add,
@@ -147,7 +147,7 @@ public record SnapshotOperations(
     return changes.attempt(host.system(), intent, change, reason, ProgressMonitor.none());
   }
 
-  private Intent intent(HostSetup host, String verb, List<String> targets) {
-    return new Intent(actor, source, verb, host.name(), targets);
+  private AuditIntent intent(ManagedHost host, String verb, List<String> targets) {
+    return new AuditIntent(actor, source, verb, host.name(), targets);
   }
 }

@@ -2,10 +2,10 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
@@ -29,14 +29,14 @@ import java.util.stream.Collectors;
 final class SnapshotRun {
   private final RunContext context;
   private final ResolvedPolicy policy;
-  private final RunKey key;
+  private final PolicyRunKey key;
   private final RunReport report = new RunReport();
-  private final List<Wanted> wanted = new ArrayList<>();
+  private final List<PlannedSnapshot> wanted = new ArrayList<>();
 
   /// A snapshot that is to be made.
   ///
   /// @param name of its volume, for people
-  private record Wanted(String name, Volume volume, Change.CreateSnapshot change, String reason) {
+  private record PlannedSnapshot(String name, Volume volume, Change.CreateSnapshot change, String reason) {
     /// What it takes of the pool at once.
     long storeBytes() {
       return change.store() instanceof Change.StoreSize.Bytes(var bytes) ? bytes : 0;
@@ -46,19 +46,19 @@ final class SnapshotRun {
   SnapshotRun(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
     this.context = context;
     this.policy = policy;
-    this.key = new RunKey(policy.id(), scheduledAt);
+    this.key = new PolicyRunKey(policy.id(), scheduledAt);
   }
 
   /// Repeats a run that was interrupted. Half a group would be inconsistent with the rest, so it is
   /// deleted first and the whole group is taken again.
   RunReport resume(Collection<String> volumes, Inventory current)
       throws StorageSystemException, IOException, InterruptedException {
-    var made = policy.settings().together() ? made(current) : List.<Volume>of();
-    if (made.isEmpty() || isWholeGroup(made)) {
+    var existing = policy.settings().together() ? existing(current) : List.<Volume>of();
+    if (existing.isEmpty() || isCompleteGroup(existing)) {
       return run(volumes, current);
     }
     deleteAll(
-        made,
+        existing,
         current,
         "the run was interrupted, so its incomplete snapshot group is recreated");
     return report.lines().isEmpty() ? run(volumes, context.system().basicInventory()) : report;
@@ -73,35 +73,35 @@ final class SnapshotRun {
   RunReport run(Collection<String> volumes, Inventory current)
       throws StorageSystemException, IOException, InterruptedException {
     var together = policy.settings().together();
-    var made = together ? made(current) : List.<Volume>of();
-    if (isWholeGroup(made)) {
+    var existing = together ? existing(current) : List.<Volume>of();
+    if (isCompleteGroup(existing)) {
       return report; // what the policy selects since then is for its next run
     }
-    if (!made.isEmpty()) {
+    if (!existing.isEmpty()) {
       var reason = "another run of the policy began in the same second; run it again";
-      report.add("group", context.refuse(intent("snapshot.create", made.getFirst()), reason));
+      report.add("group", context.refuse(intent("snapshot.create", existing.getFirst()), reason));
       return report;
     }
-    var host = HostSnapshots.of(current);
+    var host = SnapshotIndex.of(current);
     for (var uuid : volumes) {
       host = choose(uuid, host);
     }
-    var isAtOnce = together && canBeAtOnce(current);
+    var isAtomic = together && canBeAtomic(current);
     if (together && !report.lines().isEmpty()) {
       refuseGroup();
     } else if (context.isDry()) {
-      make(isAtOnce);
+      create(isAtomic);
     } else if (!wanted.isEmpty()) {
-      makeBetweenHooks(isAtOnce);
+      createBetweenHooks(isAtomic);
     }
     return report;
   }
 
-  private static boolean isWholeGroup(List<Volume> made) {
-    return SnapshotTags.isWholeGroup(made.stream().map(Volume::tags).toList());
+  private static boolean isCompleteGroup(List<Volume> existing) {
+    return SnapshotTags.isCompleteGroup(existing.stream().map(Volume::tags).toList());
   }
 
-  private List<Volume> made(Inventory inventory) {
+  private List<Volume> existing(Inventory inventory) {
     return VolumeSelection.snapshotVolumes(inventory)
         .filter(snapshot -> key.equals(SnapshotTags.run(snapshot.tags())))
         .toList();
@@ -110,9 +110,9 @@ final class SnapshotRun {
   /// Decides about one volume, and deletes what has to go first.
   ///
   /// @return the host as it is then
-  private HostSnapshots choose(String uuid, HostSnapshots before)
+  private SnapshotIndex choose(String uuid, SnapshotIndex before)
       throws StorageSystemException, IOException {
-    for (var host = before; ; host = HostSnapshots.of(context.system().basicInventory())) {
+    for (var host = before; ; host = SnapshotIndex.of(context.system().basicInventory())) {
       var volume = host.volume(uuid);
       if (volume == null || host.has(uuid, key)) {
         return host;
@@ -121,20 +121,20 @@ final class SnapshotRun {
       var promisedBytes =
           wanted.stream()
               .filter(one -> one.volume.pool().equals(volume.pool()))
-              .mapToLong(Wanted::storeBytes)
+              .mapToLong(PlannedSnapshot::storeBytes)
               .sum();
-      switch (SnapshotChoice.of(context, policy, key, host, volume, promisedBytes)) {
-        case SnapshotChoice.Make(var change, var reason) -> {
-          wanted.add(new Wanted(name, volume, change, reason));
+      switch (SnapshotDecision.of(context, policy, key, host, volume, promisedBytes)) {
+        case SnapshotDecision.Create(var change, var reason) -> {
+          wanted.add(new PlannedSnapshot(name, volume, change, reason));
           return host;
         }
-        case SnapshotChoice.Refused(var reason) -> {
+        case SnapshotDecision.Refused(var reason) -> {
           report.add(name, context.refuse(intent("snapshot.create", volume), reason));
           return host;
         }
-        case SnapshotChoice.DeleteFirst(var snapshot, var reason) -> {
+        case SnapshotDecision.DeleteFirst(var snapshot, var reason) -> {
           var deleted = delete(Objects.requireNonNull(host.volume(snapshot.uuid())), reason);
-          if (context.isDry() || !deleted.isGood()) {
+          if (context.isDry() || !deleted.isSuccess()) {
             report.add(name, deleted);
             return host;
           }
@@ -153,12 +153,12 @@ final class SnapshotRun {
     }
   }
 
-  private void makeBetweenHooks(boolean isAtOnce) throws IOException, InterruptedException {
-    var hooks = new Hooks(context, policy, key.scheduledAt());
+  private void createBetweenHooks(boolean isAtomic) throws IOException, InterruptedException {
+    var hooks = new SnapshotHookRunner(context, policy, key.scheduledAt());
     try {
       var failure = hooks.before();
       if (failure.isEmpty()) {
-        make(isAtOnce);
+        create(isAtomic);
       } else {
         report.add("before", failure.get());
       }
@@ -170,46 +170,46 @@ final class SnapshotRun {
     }
   }
 
-  private boolean canBeAtOnce(Inventory inventory) {
+  private boolean canBeAtomic(Inventory inventory) {
     return wanted.size() > 1
         && wanted.stream()
             .map(one -> inventory.pool(one.volume.pool()))
             .allMatch(pool -> pool.filter(it -> it.supports(StorageCapability.CROSS_POOL_SNAPSHOTS)).isPresent());
   }
 
-  private void make(boolean isAtOnce) throws IOException {
-    if (isAtOnce) {
-      makeAtOnce();
+  private void create(boolean isAtomic) throws IOException {
+    if (isAtomic) {
+      createAtomically();
     } else {
-      makeInTurn();
+      createSequentially();
     }
   }
 
   /// One plan, which makes all or none.
-  private void makeAtOnce() throws IOException {
+  private void createAtomically() throws IOException {
     var first = wanted.getFirst();
     var uuids = wanted.stream().map(one -> one.volume.uuid()).toList();
     var intent = JsonRecordMapper.with(intent("snapshot.create", first.volume), "targets", uuids);
     var change =
         new Change.CreateSnapshots(wanted.stream().map(one -> inGroup(one.change)).toList());
     report.add(
-        wanted.stream().map(Wanted::name).collect(Collectors.joining(", ")),
+        wanted.stream().map(PlannedSnapshot::name).collect(Collectors.joining(", ")),
         context.attempt(intent, change, first.reason));
   }
 
-  private void makeInTurn() throws IOException {
+  private void createSequentially() throws IOException {
     var together = policy.settings().together();
     var ownNames = new ArrayList<String>();
     for (var one : wanted) {
       var change = together ? inGroup(one.change) : one.change;
       var result = context.attempt(intent("snapshot.create", one.volume), change, one.reason);
       report.add(one.name, result);
-      if (result.isGood() || (result instanceof ActionResult.Failed failed && failed.uncertain())) {
+      if (result.isSuccess() || (result instanceof ActionResult.Failed failed && failed.uncertain())) {
         ownNames.add(change.name());
       }
-      if (together && !result.isGood()) {
+      if (together && !result.isSuccess()) {
         if (!context.isDry()) {
-          takeBack(ownNames, "%s failed: %s".formatted(one.name, result.words()));
+          rollBack(ownNames, "%s failed: %s".formatted(one.name, result.message()));
         }
         return;
       }
@@ -226,15 +226,15 @@ final class SnapshotRun {
   /// An incomplete group is useless, so its snapshots are deleted at once. Only those that this run
   /// may have made: a run that began in the same second has the same key, and its group may be
   /// whole.
-  private void takeBack(List<String> ownNames, String reason) throws IOException {
+  private void rollBack(List<String> ownNames, String reason) throws IOException {
     try {
       var inventory = context.system().basicInventory();
-      var own = made(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
+      var own = existing(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
       deleteAll(own, inventory, "its group is not complete: " + reason);
     } catch (StorageSystemException failure) {
-      var words =
+      var message =
           "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
-      report.add("group", new ActionResult.Failed(words, true));
+      report.add("group", new ActionResult.Failed(message, true));
     }
   }
 
@@ -242,7 +242,7 @@ final class SnapshotRun {
       throws IOException {
     for (var snapshot : snapshots) {
       var deleted = delete(snapshot, reason);
-      if (!deleted.isGood()) {
+      if (!deleted.isSuccess()) {
         report.add(inventory.nameOf(snapshot), deleted);
       }
     }
@@ -258,7 +258,7 @@ final class SnapshotRun {
     return context.attempt(intent("snapshot.purge", snapshot), change, reason);
   }
 
-  private Intent intent(String verb, Volume target) {
-    return context.intent(policy.actor(), verb, target.uuid()).called(target.name());
+  private AuditIntent intent(String verb, Volume target) {
+    return context.intent(policy.actor(), verb, target.uuid()).withName(target.name());
   }
 }

@@ -6,9 +6,9 @@ import static io.lumeo.problem.ProblemCode.SNAPSHOT_RUN_FAILED;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.migration.MigrationLocks;
-import io.lumeo.policies.RunPlanner;
+import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 /// For one thread.
 public final class SnapshotScheduler {
   /// How often retention runs without another trigger.
-  private static final Duration RETENTION_EVERY = Duration.ofHours(1);
+  private static final Duration RETENTION_INTERVAL = Duration.ofHours(1);
 
   /// When the clock has jumped by more, the trash is not emptied.
   private static final Duration CLOCK_LIMIT = Duration.ofHours(1);
 
   private final RunContext context;
-  private final TrashRun trash;
+  private final TrashPurger trash;
   private final Map<String, Instant> retainedAt = new HashMap<>();
 
   /// The interrupted runs whose post-snapshot hooks have already run.
@@ -43,7 +43,7 @@ public final class SnapshotScheduler {
 
   public SnapshotScheduler(RunContext context) {
     this.context = context;
-    this.trash = new TrashRun(context);
+    this.trash = new TrashPurger(context);
   }
 
   /// Does what is due.
@@ -76,17 +76,17 @@ public final class SnapshotScheduler {
     var next = Instant.MAX;
     for (var policy : policies) {
       if (policy.settings().enabled()) {
-        var lookAgainAt = roundInTurn(policy, inventory);
-        next = lookAgainAt.isBefore(next) ? lookAgainAt : next;
+        var nextCheck = roundLocked(policy, inventory);
+        next = nextCheck.isBefore(next) ? nextCheck : next;
       }
     }
     emptyTrash(policies, inventory);
-    forgetTroublesOfOthers(policies);
+    clearObsoleteProblems(policies);
     return next;
   }
 
   /// Clears the problems of paused or removed policies, which would never resolve.
-  private void forgetTroublesOfOthers(List<ResolvedPolicy> policies) {
+  private void clearObsoleteProblems(List<ResolvedPolicy> policies) {
     var objects = new HashSet<String>();
     for (var policy : policies) {
       objects.add(ProblemStore.trashOf(policy.id()));
@@ -97,7 +97,7 @@ public final class SnapshotScheduler {
     context
         .state()
         .problems()
-        .forgetGone(context.name(), Set.of(SNAPSHOT_RUN_FAILED, SNAPSHOT_CLEAN_UP_FAILED), objects);
+        .clearMissing(context.name(), Set.of(SNAPSHOT_RUN_FAILED, SNAPSHOT_CLEAN_UP_FAILED), objects);
   }
 
   /// Purging is irreversible, so it needs a trusted clock.
@@ -107,7 +107,7 @@ public final class SnapshotScheduler {
       return;
     }
     var now = context.now();
-    var isIdle = TrashRun.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
+    var isIdle = TrashPurger.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
     var inventory = isIdle ? seen : context.system().basicInventory();
     reportUnpurged(trash.run(inventory, now), inventory, policies);
   }
@@ -117,12 +117,12 @@ public final class SnapshotScheduler {
       RunReport emptied, Inventory inventory, List<ResolvedPolicy> policies) {
     var stuck = new HashMap<String, String>();
     for (var line : emptied.lines()) {
-      if (!line.result().isGood()) {
-        var words = line.object() + ": " + line.result().words();
+      if (!line.result().isSuccess()) {
+        var message = line.object() + ": " + line.result().message();
         inventory
             .volume(line.object())
             .map(volume -> VolumeSelection.facts(volume).owner())
-            .ifPresent(owner -> stuck.merge(owner, words, (one, other) -> one + "; " + other));
+            .ifPresent(owner -> stuck.merge(owner, message, (one, other) -> one + "; " + other));
       }
     }
     for (var policy : policies) {
@@ -137,8 +137,8 @@ public final class SnapshotScheduler {
   private boolean resumeInterrupted(List<ResolvedPolicy> policies)
       throws StorageSystemException, IOException, InterruptedException {
     var any = false;
-    for (var run : context.history().underWay(context.name())) {
-      if (run.task().kind() == Task.Kind.SNAPSHOT) {
+    for (var run : context.history().inProgress(context.name())) {
+      if (run.task().kind() == RecurringTask.Kind.SNAPSHOT) {
         var policy = policies.stream().filter(one -> one.id().equals(run.task().id())).findFirst();
         if (policy.isPresent()) {
           try (var turn = MigrationLocks.forRun(context, policy.get()).orElse(null)) {
@@ -160,10 +160,10 @@ public final class SnapshotScheduler {
     current = null;
     // The application paused for this run is still waiting, even if the storage is unreachable.
     if (!released.contains(run)
-        && new Hooks(context, policy, run.scheduledAt()).after().isEmpty()) {
+        && new SnapshotHookRunner(context, policy, run.scheduledAt()).after().isEmpty()) {
       released.add(run);
     }
-    if (RunPlanner.isStillDue(policy.timetable(), run.scheduledAt(), context.now())
+    if (ScheduledRunPlanner.isStillDue(policy.timetable(), run.scheduledAt(), context.now())
         && policy.settings().enabled()) {
       var inventory = context.system().basicInventory();
       var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
@@ -180,7 +180,7 @@ public final class SnapshotScheduler {
   }
 
   /// A person may be finishing a migration.
-  private Instant roundInTurn(ResolvedPolicy policy, Inventory inventory)
+  private Instant roundLocked(ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     try (var turn = MigrationLocks.forRun(context, policy).orElse(null)) {
       return turn == null ? context.now().plus(MigrationLocks.RETRY) : round(policy, inventory);
@@ -190,7 +190,7 @@ public final class SnapshotScheduler {
   private Instant round(ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
-    var task = Task.snapshot(policy.id());
+    var task = RecurringTask.snapshot(policy.id());
     context.history().selected(task, context.name(), volumes.size());
     if (volumes.isEmpty()) {
       // Retention still applies when the volumes are gone or renamed, or their snapshots would
@@ -202,7 +202,7 @@ public final class SnapshotScheduler {
     }
     var due = context.beginDue(task, policy.actor(), policy.timetable());
     if (due.run().isPresent()) {
-      make(due.run().get(), policy, volumes);
+      createSnapshots(due.run().get(), policy, volumes);
       retain(policy);
     } else {
       retainIfDue(policy, inventory);
@@ -210,7 +210,7 @@ public final class SnapshotScheduler {
     return due.next();
   }
 
-  private void make(RunRecord run, ResolvedPolicy policy, Collection<String> volumes)
+  private void createSnapshots(RunRecord run, ResolvedPolicy policy, Collection<String> volumes)
       throws StorageSystemException, IOException, InterruptedException {
     var inventory = current != null ? current : context.system().basicInventory();
     current = null;
@@ -230,7 +230,7 @@ public final class SnapshotScheduler {
       throws StorageSystemException, IOException {
     var last = retainedAt.get(policy.id());
     var now = context.now();
-    if (last != null && !last.isAfter(now) && now.isBefore(last.plus(RETENTION_EVERY))) {
+    if (last != null && !last.isAfter(now) && now.isBefore(last.plus(RETENTION_INTERVAL))) {
       return;
     }
     var plan =
@@ -249,7 +249,7 @@ public final class SnapshotScheduler {
     current = null;
     var report = new RetentionRun(context).runAfter(new RunReport(), policy);
     if (!report.lines().isEmpty()) {
-      var task = Task.retention(policy.id());
+      var task = RecurringTask.retention(policy.id());
       context.history().add(task, context.name(), began, report.endedAt(context.now()));
     }
     var isDone = report.result() == RunRecord.Result.DONE;

@@ -43,7 +43,7 @@ public record TrimRun(RunReport report) {
         var intent =
             context
                 .intent("trim:" + settings.name(), "volume.trim", uuid)
-                .called(volume.get().name());
+                .withName(volume.get().name());
         var degraded = degraded(before, volume.get());
         report.add(
             before.nameOf(volume.get()),
@@ -58,7 +58,7 @@ public record TrimRun(RunReport report) {
                         intent,
                         new Change.Trim(uuid),
                         "as configured",
-                        new Deadline(
+                        new RunDeadline(
                             context.state().time(), settings.deadline(), context.stopping())));
       }
     }

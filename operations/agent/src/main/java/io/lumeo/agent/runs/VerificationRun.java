@@ -8,7 +8,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.VerificationSettings;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport;
@@ -48,7 +48,7 @@ public final class VerificationRun {
 
   /// A policy's newest usable snapshot of a volume. One that is dated in the future must not hide
   /// the others.
-  public static Optional<SnapshotFacts> newest(
+  public static Optional<RetentionCandidate> newest(
       Inventory inventory, ResolvedPolicy policy, String volume) {
     return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot ->
@@ -56,19 +56,19 @@ public final class VerificationRun {
                 && volume.equals(snapshot.volume())
                 && isUsable(snapshot))
         .max(
-            Comparator.comparing((SnapshotFacts snapshot) ->
+            Comparator.comparing((RetentionCandidate snapshot) ->
                     !SnapshotSelector.isInFuture(createdAt(snapshot), inventory.takenAt()))
                 .thenComparing(VerificationRun::createdAt));
   }
 
-  private static boolean isUsable(SnapshotFacts snapshot) {
+  private static boolean isUsable(RetentionCandidate snapshot) {
     return snapshot.createdAt() != null
-        && !snapshot.states().contains(SnapshotFacts.State.MODIFIED)
-        && !snapshot.states().contains(SnapshotFacts.State.MERGING)
-        && !snapshot.states().contains(SnapshotFacts.State.INVALID);
+        && !snapshot.states().contains(RetentionCandidate.State.MODIFIED)
+        && !snapshot.states().contains(RetentionCandidate.State.MERGING)
+        && !snapshot.states().contains(RetentionCandidate.State.INVALID);
   }
 
-  private static Instant createdAt(SnapshotFacts snapshot) {
+  private static Instant createdAt(RetentionCandidate snapshot) {
     return Objects.requireNonNull(snapshot.createdAt());
   }
 
@@ -86,12 +86,12 @@ public final class VerificationRun {
           inventory
               .volume(uuid)
               .map(volume -> inventory.nameOf(volume))
-              .or(() -> snapshot.map(SnapshotFacts::name)) // of a volume that another host has
+              .or(() -> snapshot.map(RetentionCandidate::name)) // of a volume that another host has
               .orElse(uuid);
       if (snapshot.isEmpty()) {
         var intent = context.intent(policy.actor(), "snapshot.verify", uuid);
         var reason = "policy %s has no snapshot of %s to verify".formatted(policy.id(), name);
-        context.state().recorder().note(intent, AuditResult.FAILED, reason);
+        context.state().recorder().recordEvent(intent, AuditResult.FAILED, reason);
         report.add(name, new ActionResult.Failed(reason, false));
       } else {
         report.add(
@@ -114,14 +114,14 @@ public final class VerificationRun {
   public ActionResult verify(
       String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {
-    var intent = context.intent(actor, "snapshot.verify", uuid).called(name);
-    var look = context.state().recorder().beginRead(intent, uuid, "inspecting " + name);
+    var intent = context.intent(actor, "snapshot.verify", uuid).withName(name);
+    var pending = context.state().recorder().beginRead(intent, uuid, "inspecting " + name);
     context.inspected().add(uuid);
     ActionResult result;
     try {
-      result = looked(uuid, name, sentinels, manifest);
-    } catch (StorageSystemException.Unsupported cannotLook) {
-      result = notVerifiable(name, cannotLook.getMessage());
+      result = inspect(uuid, name, sentinels, manifest);
+    } catch (StorageSystemException.Unsupported unsupported) {
+      result = notVerifiable(name, unsupported.getMessage());
     } catch (StorageSystemException | RuntimeException failure) {
       // Any driver exception is recorded as a failed verification.
       result =
@@ -130,35 +130,35 @@ public final class VerificationRun {
               false,
               failure instanceof StorageSystemException known ? known : null);
     } catch (InterruptedException stopped) {
-      context.state().recorder().endRead(look, AuditResult.FAILED, name + ": it was interrupted");
+      context.state().recorder().endRead(pending, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
     } finally {
       context.inspected().remove(uuid);
     }
     // The signal that cancels a verification also ends its checkers, whose failure then means
     // nothing.
-    if (!result.isGood() && progress.isCancelled()) {
+    if (!result.isSuccess() && progress.isCancelled()) {
       result =
           new ActionResult.Failed(
               new StorageSystemException.Cancelled(
                   "the verification of %s was interrupted; run it again"
                       .formatted(name)));
     }
-    context.state().recorder().endRead(look, result.auditResult(), result.words());
+    context.state().recorder().endRead(pending, result.auditResult(), result.message());
     return result;
   }
 
-  private ActionResult looked(
+  private ActionResult inspect(
       String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws StorageSystemException, InterruptedException {
-    var sums = Map.<String, String>of();
-    var findings = new ArrayList<CheckOutcome>();
+    var checksums = Map.<String, String>of();
+    var checks = new ArrayList<CheckOutcome>();
     if (manifest.isPresent()) {
       try {
-        sums = Manifest.read(copiedOut(uuid, manifest.get()));
-      } catch (StorageSystemException.Unsupported cannotLook) {
-        findings.add(
-            new CheckOutcome("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
+        checksums = ChecksumManifest.read(copiedOut(uuid, manifest.get()));
+      } catch (StorageSystemException.Unsupported unsupported) {
+        checks.add(
+            new CheckOutcome("read the manifest", Verdict.NOT_VERIFIABLE, unsupported.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
             new StorageSystemException.Damaged(
@@ -166,13 +166,13 @@ public final class VerificationRun {
                     .formatted(name, manifest.get(), noManifest.getMessage())));
       }
     }
-    var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
+    var request = new InspectionRequest(uuid, true, sentinels, checksums, List.of(), null);
     var inspection = context.system().inspect(request, progress);
-    findings.addAll(inspection.checks());
+    checks.addAll(inspection.checks());
     if (inspection.recognizedNothing() && inspection.verdict() != Verdict.FAILED) {
-      lostSinceEarlier(uuid).ifPresent(findings::add);
+      lostSinceEarlier(uuid).ifPresent(checks::add);
     }
-    return judged(name, new InspectionReport(findings, List.of()));
+    return toResult(name, new InspectionReport(checks, List.of()));
   }
 
   /// Tells a destroyed signature from raw data by earlier snapshots: the previous one, and the
@@ -193,7 +193,7 @@ public final class VerificationRun {
   }
 
   /// The usable snapshots of the same volume that were taken before one, oldest first.
-  private static List<SnapshotFacts> earlier(Inventory inventory, String uuid) {
+  private static List<RetentionCandidate> earlier(Inventory inventory, String uuid) {
     var all =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
             .filter(VerificationRun::isUsable)
@@ -229,14 +229,14 @@ public final class VerificationRun {
     }
   }
 
-  private static ActionResult judged(String name, InspectionReport inspection) {
-    var unchecked = words(inspection.checksWith(Verdict.NOT_VERIFIABLE));
+  private static ActionResult toResult(String name, InspectionReport inspection) {
+    var unchecked = describe(inspection.checksWith(Verdict.NOT_VERIFIABLE));
     return switch (inspection.verdict()) {
       case FAILED ->
           new ActionResult.Failed(
               new StorageSystemException.Damaged(
                   "%s failed verification: %s"
-                      .formatted(name, words(inspection.checksWith(Verdict.FAILED)))));
+                      .formatted(name, describe(inspection.checksWith(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
           notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
       case PASSED -> {
@@ -255,15 +255,15 @@ public final class VerificationRun {
     return new ActionResult.Unsupported("%s is not verifiable: %s".formatted(name, reason));
   }
 
-  private static String words(List<CheckOutcome> findings) {
-    return findings.stream()
-        .map(finding -> finding.check() + ": " + finding.detail())
+  private static String describe(List<CheckOutcome> checks) {
+    return checks.stream()
+        .map(check -> check.check() + ": " + check.detail())
         .collect(Collectors.joining("; "));
   }
 
   /// Reads a file of the snapshot through a temporary directory on the host.
   private String copiedOut(String uuid, Path file) throws StorageSystemException, InterruptedException {
-    var directory = answer(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
+    var directory = execute(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
       throw new StorageSystemException.CommandFailed(
@@ -284,19 +284,19 @@ public final class VerificationRun {
                       Path.of(directory)),
                   progress);
       if (inspection.verdict() == Verdict.NOT_VERIFIABLE) {
-        throw new StorageSystemException.Unsupported(words(inspection.checks()));
+        throw new StorageSystemException.Unsupported(describe(inspection.checks()));
       }
       if (inspection.copied().isEmpty()) {
         throw new IllegalArgumentException(
-            "it could not be copied out: " + words(inspection.checks()));
+            "it could not be copied out: " + describe(inspection.checks()));
       }
-      return answer(HostCommand.of("cat", "--", inspection.copied().getFirst()));
+      return execute(HostCommand.of("cat", "--", inspection.copied().getFirst()));
     } finally {
-      answer(HostCommand.of("rm", "-rf", "--", directory));
+      execute(HostCommand.of("rm", "-rf", "--", directory));
     }
   }
 
-  private String answer(HostCommand command) throws StorageSystemException, InterruptedException {
+  private String execute(HostCommand command) throws StorageSystemException, InterruptedException {
     try {
       var result = context.host().commands().run(command);
       if (!result.succeeded()) {

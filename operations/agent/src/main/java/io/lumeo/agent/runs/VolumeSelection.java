@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.configuration.settings.Selector;
-import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
@@ -33,7 +33,7 @@ public final class VolumeSelection {
   /// The volumes that match any of `selectors` and none of `except`, by name. Snapshots and Lumeo's
   /// temporary volumes are left out.
   public static List<Volume> selected(
-      String host, Inventory inventory, List<Selector> selectors, List<Selector> except) {
+      String host, Inventory inventory, List<VolumeSelector> selectors, List<VolumeSelector> except) {
     return inventory.volumes().stream()
         .filter(VolumeSelection::isUserVolume)
         .filter(volume ->
@@ -50,7 +50,7 @@ public final class VolumeSelection {
   }
 
   private static boolean anyMatches(
-      String host, Inventory inventory, Volume volume, List<Selector> selectors) {
+      String host, Inventory inventory, Volume volume, List<VolumeSelector> selectors) {
     var pools = poolNames(inventory, volume);
     return selectors.stream()
         .anyMatch(selector -> selector.matches(host, pools, volume.name(), volume.tags()));
@@ -65,7 +65,7 @@ public final class VolumeSelection {
   /// The facts of all snapshots that are not in the trash.
   ///
   /// @param inspected the uuids of those that a verification is looking into
-  public static List<SnapshotFacts> snapshots(Inventory inventory, Set<String> inspected) {
+  public static List<RetentionCandidate> snapshots(Inventory inventory, Set<String> inspected) {
     return snapshotVolumes(inventory)
         .map(volume -> facts(volume, inspected.contains(volume.uuid())))
         .toList();
@@ -81,12 +81,12 @@ public final class VolumeSelection {
                 && !volume.tags().contains(VolumeTags.VERIFY));
   }
 
-  public static SnapshotFacts facts(Volume snapshot) {
+  public static RetentionCandidate facts(Volume snapshot) {
     return facts(snapshot, false);
   }
 
   /// A snapshot that allows no operation is merging, or in a read-only group.
-  private static SnapshotFacts facts(Volume snapshot, boolean inspected) {
+  private static RetentionCandidate facts(Volume snapshot, boolean inspected) {
     return SnapshotTags.read(snapshot, snapshot.capabilities().isEmpty(), inspected);
   }
 }

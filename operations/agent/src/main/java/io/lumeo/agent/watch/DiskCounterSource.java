@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.storage.StorageSystemException;
@@ -17,12 +17,12 @@ public interface DiskCounterSource {
   ///
   /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
   /// @throws StorageSystemException if the host does not say
-  Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageSystemException;
+  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt) throws StorageSystemException;
 
   /// The commands that reading them runs on the host.
   ///
-  /// @param anew whether the host was read again since
-  default List<HostCommand> questions(HostSetup host, boolean anew) {
+  /// @param isFullInventory whether the host was read again since
+  default List<HostCommand> commands(ManagedHost host, boolean isFullInventory) {
     return List.of();
   }
 }

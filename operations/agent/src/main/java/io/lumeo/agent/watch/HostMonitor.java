@@ -1,14 +1,14 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.Capacity;
+import io.lumeo.agent.forecast.ResourceUsage;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskRates;
-import io.lumeo.forecasts.Full;
-import io.lumeo.forecasts.Load;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Sample;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.DiskLoadSample;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -30,42 +30,42 @@ import org.jspecify.annotations.Nullable;
 /// Safe for use by several threads, of which one at a time polls.
 final class HostMonitor {
   /// As far back as rules on bursts and performance look, and a little.
-  static final Duration REMEMBERED = Duration.ofMinutes(12);
+  static final Duration WINDOW = Duration.ofMinutes(12);
 
   private final DiskCounterSource disks;
-  private final Map<SeriesKey, Deque<Sample>> used = new HashMap<>();
-  private final Map<String, Deque<Load>> loads = new HashMap<>();
+  private final Map<SeriesKey, Deque<TimeSeriesSample>> used = new HashMap<>();
+  private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
   private Map<String, DiskCounters> counters = Map.of();
   private Instant countedAt = Instant.EPOCH;
-  private List<Capacity> capacities = List.of();
+  private List<ResourceUsage> capacities = List.of();
   private @Nullable Inventory inventory;
-  private volatile @Nullable HostStatus watched;
+  private volatile @Nullable HostStatus status;
 
   HostMonitor(DiskCounterSource disks) {
     this.disks = disks;
   }
 
   /// The current status; null before the first poll.
-  @Nullable HostStatus watched() {
-    return watched;
+  @Nullable HostStatus status() {
+    return status;
   }
 
   /// Takes a poll result and returns its measurements.
-  synchronized Poll note(PollResult look) {
-    return switch (look) {
-      case PollResult.Seen seen -> note(seen);
-      case PollResult.Missed missed -> {
+  synchronized MetricsPoll onPoll(PollResult result) {
+    return switch (result) {
+      case PollResult.Success seen -> onPoll(seen);
+      case PollResult.Failure missed -> {
         inventory = missed.last() == null ? inventory : missed.last();
         publish(missed, "");
-        yield new Poll(missed.at(), Map.of());
+        yield new MetricsPoll(missed.at(), Map.of());
       }
     };
   }
 
-  private Poll note(PollResult.Seen seen) {
+  private MetricsPoll onPoll(PollResult.Success seen) {
     inventory = seen.inventory();
     var current = seen.inventory().withUsage(seen.usage());
-    capacities = Capacity.of(current);
+    capacities = ResourceUsage.of(current);
     var values = usageValues(current);
     remember(values, current.takenAt(), seen.at());
     var problem = "";
@@ -78,7 +78,7 @@ final class HostMonitor {
       counters = Map.of();
     }
     publish(seen, problem);
-    return new Poll(seen.at(), values);
+    return new MetricsPoll(seen.at(), values);
   }
 
   /// The usage of all pools and volumes, as values of series.
@@ -86,18 +86,18 @@ final class HostMonitor {
     var values = new HashMap<SeriesKey, Double>();
     for (var pool : inventory.pools()) {
       var series = new Series(values, inventory.system(), pool.uuid());
-      series.put(Measure.DATA_USED, Measure.DATA_SIZE, pool.data());
-      series.put(Measure.METADATA_USED, Measure.METADATA_SIZE, pool.metadata());
+      series.put(SeriesMetric.DATA_USED, SeriesMetric.DATA_SIZE, pool.data());
+      series.put(SeriesMetric.METADATA_USED, SeriesMetric.METADATA_SIZE, pool.metadata());
     }
     for (var volume : inventory.volumes()) {
       var series = new Series(values, inventory.system(), volume.uuid());
       var state = volume.health().state();
       // An invalid snapshot no longer fills, and its usage is meaningless.
       if (state != HealthStatus.State.INVALID && state != HealthStatus.State.FAILED) {
-        series.put(Measure.DATA_USED, Measure.DATA_SIZE, volume.data());
+        series.put(SeriesMetric.DATA_USED, SeriesMetric.DATA_SIZE, volume.data());
       }
       if (volume.fileSystem() != null) {
-        series.put(Measure.FILE_SYSTEM_USED, Measure.FILE_SYSTEM_SIZE, volume.fileSystem().usage());
+        series.put(SeriesMetric.FILE_SYSTEM_USED, SeriesMetric.FILE_SYSTEM_SIZE, volume.fileSystem().usage());
       }
     }
     return values;
@@ -105,13 +105,13 @@ final class HostMonitor {
 
   /// Collects the values of one pool or volume; unknown ones are left out.
   private record Series(Map<SeriesKey, Double> values, String system, String uuid) {
-    void put(Measure measure, @Nullable Double value) {
+    void put(SeriesMetric measure, @Nullable Double value) {
       if (value != null) {
         values.put(new SeriesKey(system, uuid, measure), value);
       }
     }
 
-    void put(Measure used, Measure size, @Nullable SpaceUsage usage) {
+    void put(SeriesMetric used, SeriesMetric size, @Nullable SpaceUsage usage) {
       if (usage != null && usage.sizeBytes() > 0) {
         put(used, (double) usage.usedBytes());
         put(size, (double) usage.sizeBytes());
@@ -119,13 +119,13 @@ final class HostMonitor {
     }
 
     void put(DiskRates rates) {
-      put(Measure.READ_RATE, rates.readBytesPerSecond());
-      put(Measure.WRITE_RATE, rates.writeBytesPerSecond());
-      put(Measure.READ_IOPS, rates.readIops());
-      put(Measure.WRITE_IOPS, rates.writeIops());
-      put(Measure.QUEUE_DEPTH, rates.queueDepth());
-      put(Measure.READ_LATENCY, rates.readLatencySeconds());
-      put(Measure.WRITE_LATENCY, rates.writeLatencySeconds());
+      put(SeriesMetric.READ_RATE, rates.readBytesPerSecond());
+      put(SeriesMetric.WRITE_RATE, rates.writeBytesPerSecond());
+      put(SeriesMetric.READ_IOPS, rates.readIops());
+      put(SeriesMetric.WRITE_IOPS, rates.writeIops());
+      put(SeriesMetric.QUEUE_DEPTH, rates.queueDepth());
+      put(SeriesMetric.READ_LATENCY, rates.readLatencySeconds());
+      put(SeriesMetric.WRITE_LATENCY, rates.writeLatencySeconds());
     }
   }
 
@@ -137,10 +137,10 @@ final class HostMonitor {
       var value = values.get(capacity.series());
       if (value != null) {
         var samples = used.computeIfAbsent(capacity.series(), _ -> new ArrayDeque<>());
-        if (capacity.what() != Full.FILE_SYSTEM) {
-          samples.add(new Sample(now, value));
+        if (capacity.resource() != CapacityKind.FILE_SYSTEM) {
+          samples.add(new TimeSeriesSample(now, value));
         } else if (samples.isEmpty() || samples.getLast().at().isBefore(inventoryAt)) {
-          samples.add(new Sample(inventoryAt, value));
+          samples.add(new TimeSeriesSample(inventoryAt, value));
         }
       }
     }
@@ -149,10 +149,10 @@ final class HostMonitor {
 
   /// What is later than now is dropped too: the clock was set back.
   private static boolean isForgotten(Instant at, Instant now) {
-    return !at.isAfter(now.minus(REMEMBERED)) || at.isAfter(now);
+    return !at.isAfter(now.minus(WINDOW)) || at.isAfter(now);
   }
 
-  private Map<SeriesKey, Double> rates(PollResult.Seen seen) throws StorageSystemException {
+  private Map<SeriesKey, Double> rates(PollResult.Success seen) throws StorageSystemException {
     var now = disks.read(seen.host(), seen.inventory().takenAt());
     var elapsed = Duration.between(countedAt, seen.at());
     var system = seen.inventory().system();
@@ -164,7 +164,7 @@ final class HostMonitor {
             .ifPresent(rates -> {
               loads
                   .computeIfAbsent(uuid, any -> new ArrayDeque<>())
-                  .add(new Load(seen.at(), rates));
+                  .add(new DiskLoadSample(seen.at(), rates));
               new Series(values, system, uuid).put(rates);
             });
       }
@@ -177,10 +177,10 @@ final class HostMonitor {
     return values;
   }
 
-  private void publish(PollResult look, String problem) {
+  private void publish(PollResult result, String problem) {
     var recent = copy(used);
-    var burns = HostStatus.burns(capacities, recent, look.at());
-    watched = new HostStatus(look, inventory, recent, burns, copy(loads), problem);
+    var burns = HostStatus.burns(capacities, recent, result.at());
+    status = new HostStatus(result, inventory, recent, burns, copy(loads), problem);
   }
 
   private static <K, V> Map<K, List<V>> copy(Map<K, Deque<V>> series) {

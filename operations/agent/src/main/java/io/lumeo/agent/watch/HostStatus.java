@@ -1,12 +1,12 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.Capacity;
-import io.lumeo.forecasts.Full;
-import io.lumeo.forecasts.Load;
-import io.lumeo.forecasts.Sample;
+import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.DiskLoadSample;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.forecasts.trend.FastBurn;
+import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.util.HashMap;
@@ -17,28 +17,28 @@ import org.jspecify.annotations.Nullable;
 
 /// The latest poll, inventory and recent measurements of one host. A value.
 ///
-/// @param look the latest
+/// @param lastPoll the latest
 /// @param inventory the latest there is, or null if there never was one
 /// @param used what was used in the last minutes, of what fills, oldest first
 /// @param burns how fast each of those fills now
 /// @param loads what volumes did in the last minutes, by uuid, oldest first
 /// @param problem why the kernel's counters could not be read, or empty
 public record HostStatus(
-    PollResult look,
+    PollResult lastPoll,
     @Nullable Inventory inventory,
-    Map<SeriesKey, List<Sample>> used,
-    Map<SeriesKey, FastBurn> burns,
-    Map<String, List<Load>> loads,
+    Map<SeriesKey, List<TimeSeriesSample>> used,
+    Map<SeriesKey, BurstFillRate> burns,
+    Map<String, List<DiskLoadSample>> loads,
     String problem) {
 
   /// A poll without any history.
-  static HostStatus of(PollResult look) {
+  static HostStatus of(PollResult lastPoll) {
     var inventory =
-        switch (look) {
-          case PollResult.Seen seen -> seen.inventory();
-          case PollResult.Missed missed -> missed.last();
+        switch (lastPoll) {
+          case PollResult.Success seen -> seen.inventory();
+          case PollResult.Failure missed -> missed.last();
         };
-    return new HostStatus(look, inventory, Map.of(), Map.of(), Map.of(), "");
+    return new HostStatus(lastPoll, inventory, Map.of(), Map.of(), Map.of(), "");
   }
 
   /// The inventories of those that have one.
@@ -47,28 +47,28 @@ public record HostStatus(
   }
 
   /// The fill rates that recent samples show.
-  static Map<SeriesKey, FastBurn> burns(
-      List<Capacity> capacities, Map<SeriesKey, List<Sample>> used, Instant now) {
-    var burns = new HashMap<SeriesKey, FastBurn>();
+  static Map<SeriesKey, BurstFillRate> burns(
+      List<ResourceUsage> capacities, Map<SeriesKey, List<TimeSeriesSample>> used, Instant now) {
+    var burns = new HashMap<SeriesKey, BurstFillRate>();
     for (var capacity : capacities) {
       var recent = used.get(capacity.series());
       var limit = (double) capacity.usage().sizeBytes();
       if (recent != null) {
         burns.put(
             capacity.series(),
-            capacity.what() == Full.FILE_SYSTEM
-                ? FastBurn.ofFew(recent, limit)
-                : FastBurn.of(recent, limit, now));
+            capacity.resource() == CapacityKind.FILE_SYSTEM
+                ? BurstFillRate.ofSparse(recent, limit)
+                : BurstFillRate.of(recent, limit, now));
       }
     }
     return burns;
   }
 
   public String host() {
-    return look.host().name();
+    return lastPoll.host().name();
   }
 
   public boolean isReachable() {
-    return look instanceof PollResult.Seen;
+    return lastPoll instanceof PollResult.Success;
   }
 }

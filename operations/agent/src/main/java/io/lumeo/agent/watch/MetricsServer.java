@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 /// request never makes the agent access storage.
 final class MetricsServer implements AutoCloseable {
   /// Each scrape holds a page in memory and any local user may ask, so one more closes the oldest.
-  static final int MOST_SCRAPES = 4;
+  static final int MAX_SCRAPES = 4;
 
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.API, HttpLimits.DEFAULT, Set.of());
@@ -51,7 +51,7 @@ final class MetricsServer implements AutoCloseable {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     var opened = new MetricsServer(page, clock);
     try {
-      opened.port = opened.server.listen(address, null, opened::answer).getPort();
+      opened.port = opened.server.listen(address, null, opened::handle).getPort();
       return opened;
     } catch (IOException e) {
       throw new IOException(
@@ -61,7 +61,7 @@ final class MetricsServer implements AutoCloseable {
     }
   }
 
-  private ApiResponse answer(HttpServerRequest request) throws IOException {
+  private ApiResponse handle(HttpServerRequest request) throws IOException {
     var match = router.resolve(request);
     var call = match.call(request, CallerIdentity.anonymous(request.address()));
     return match.route().equals(metrics)
@@ -72,7 +72,7 @@ final class MetricsServer implements AutoCloseable {
   private ApiResponse scrape(RequestContext call, ServerExchange exchange) throws IOException {
     scrapes.add(exchange);
     exchange.onClose(() -> scrapes.remove(exchange));
-    if (scrapes.size() > MOST_SCRAPES) {
+    if (scrapes.size() > MAX_SCRAPES) {
       Optional.ofNullable(scrapes.poll()).ifPresent(ServerExchange::disconnect);
     }
     synchronized (this) { // one page is rendered at a time

@@ -4,35 +4,35 @@ import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.forecast.Capacity;
-import io.lumeo.agent.forecast.ChangeRates;
-import io.lumeo.agent.forecast.ForecastRound;
+import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.agent.forecast.ChangeRateStore;
+import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.GrowthForecasts;
 import io.lumeo.agent.forecast.HostForecast;
-import io.lumeo.agent.forecast.RuleChanges;
-import io.lumeo.agent.forecast.Scenario;
-import io.lumeo.agent.forecast.Scenarios;
+import io.lumeo.agent.forecast.PolicyChangeDetector;
+import io.lumeo.agent.forecast.WhatIfScenario;
+import io.lumeo.agent.forecast.ScenarioEvaluator;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.alerts.AlertStore;
-import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.Rule;
-import io.lumeo.alerts.channel.Channel;
+import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.Delivery;
+import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.ReportSettings;
-import io.lumeo.forecasts.Bucket;
-import io.lumeo.forecasts.Full;
-import io.lumeo.forecasts.Resolution;
-import io.lumeo.forecasts.Sample;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SampleAggregate;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.SampleResolution;
+import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.forecasts.WhatIf;
+import io.lumeo.forecasts.WhatIfForecast;
 import io.lumeo.reports.ReportData;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Duration;
@@ -48,17 +48,17 @@ import java.util.stream.Stream;
 /// with or without a running agent, and writes nothing.
 ///
 /// @param database the state file, open for reading at least
-/// @param looks one poll result per host
+/// @param polls one poll result per host
 public record OnDemandMonitoring(
-    Configuration configuration, Database database, List<PollResult> looks) {
+    Configuration configuration, StateDatabase database, List<PollResult> polls) {
 
   public OnDemandMonitoring {
-    looks = List.copyOf(looks);
+    polls = List.copyOf(polls);
   }
 
   /// The table of rules with the thresholds of a configuration.
-  public static List<Rule> rules(Configuration configuration) {
-    return AlertMapping.settings(configuration, List.of()).rules();
+  public static List<AlertRule> rules(Configuration configuration) {
+    return AlertSettingsResolver.settings(configuration, List.of()).rules();
   }
 
   /// A host's forecast.
@@ -67,51 +67,51 @@ public record OnDemandMonitoring(
   public Optional<HostForecast> forecast(String host, Instant now) {
     return inventory(host)
         .map(inventory ->
-            ForecastRound.look(
+            ForecastJob.compute(
                 inventory,
-                Samples.openToRead(database),
+                TimeSeriesStore.openReadOnly(database),
                 AuditIndex.view(database)::find,
-                new RuleChanges(database),
+                new PolicyChangeDetector(database),
                 configuration,
                 now));
   }
 
   /// The usage forecasts of a host, first to be full first.
   ///
-  /// @param foreseen what [#forecast] says of it
-  public List<UsageForecast> fillings(HostForecast foreseen) {
-    var inventory = inventory(foreseen.host()).stream().toList();
-    var rules = AlertMapping.settings(configuration, inventory).rules();
+  /// @param forecast what [#forecast] says of it
+  public List<UsageForecast> usageForecasts(HostForecast forecast) {
+    var inventory = inventory(forecast.host()).stream().toList();
+    var rules = AlertSettingsResolver.settings(configuration, inventory).rules();
     return inventory.stream()
-        .flatMap(seen -> UsageForecast.of(seen, foreseen, rules).stream())
+        .flatMap(seen -> UsageForecast.of(seen, forecast, rules).stream())
         .toList();
   }
 
   /// How a scenario would move a pool's full date.
   ///
-  /// @param foreseen what [#forecast] says of its host
+  /// @param forecast what [#forecast] says of its host
   /// @return nothing if the host has no such pool
-  public Optional<WhatIf> whatIf(
-      HostForecast foreseen, Pool pool, Scenario supposition, Instant now) {
-    return inventory(foreseen.host())
+  public Optional<WhatIfForecast> whatIf(
+      HostForecast forecast, Pool pool, WhatIfScenario scenario, Instant now) {
+    return inventory(forecast.host())
         .flatMap(inventory ->
-            new Scenarios(configuration, inventory, foreseen, now).whatIf(pool, supposition));
+            new ScenarioEvaluator(configuration, inventory, forecast, now).whatIf(pool, scenario));
   }
 
   /// Describes how to free space in a pool; empty if no way is known.
-  public static Optional<String> relief(HostForecast foreseen, Pool pool) {
-    return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Scenarios::text);
+  public static Optional<String> relief(HostForecast forecast, Pool pool) {
+    return Optional.ofNullable(forecast.relief().get(pool.uuid())).map(ScenarioEvaluator::text);
   }
 
   /// The load of a host's volumes relative to their limits; empty unless `lumeo tune layout` has
   /// measured these.
-  public List<Demand> demands(String host, Instant now) {
-    var samples = Samples.openToRead(database);
-    var measured = MeasuredLimits.all(database);
+  public List<IoDemand> demands(String host, Instant now) {
+    var samples = TimeSeriesStore.openReadOnly(database);
+    var measured = BenchmarkLimits.all(database);
     return status(host)
         .flatMap(it ->
             inventory(host)
-                .map(seen -> MeasuredLimits.of(measured, it).demands(seen, samples, now)))
+                .map(seen -> BenchmarkLimits.of(measured, it).demands(seen, samples, now)))
         .orElse(List.of());
   }
 
@@ -120,51 +120,51 @@ public record OnDemandMonitoring(
   }
 
   private Optional<HostStatus> status(String host) {
-    return watched().stream().filter(any -> any.host().equals(host)).findFirst();
+    return statuses().stream().filter(any -> any.host().equals(host)).findFirst();
   }
 
-  private List<HostStatus> watched() {
-    return looks.stream().map(HostStatus::of).toList();
+  private List<HostStatus> statuses() {
+    return polls.stream().map(HostStatus::of).toList();
   }
 
   /// The forecasts that the agent would give growth and snapshots. Recent usage comes from the
   /// state file here, by the minute.
-  public ForecastSource foresight(Instant now) {
-    var samples = Samples.openToRead(database);
+  public ForecastSource forecastSource(Instant now) {
+    var samples = TimeSeriesStore.openReadOnly(database);
     var hosts = new HashMap<String, HostStatus>();
     var outlooks = new HashMap<String, HostForecast>();
-    for (var host : watched()) {
-      hosts.put(host.host(), remembering(host, samples));
+    for (var host : statuses()) {
+      hosts.put(host.host(), withHistory(host, samples));
       forecast(host.host(), now).ifPresent(outlook -> outlooks.put(host.host(), outlook));
     }
     return new GrowthForecasts(
         host -> Optional.ofNullable(hosts.get(host)),
         host -> Optional.ofNullable(outlooks.get(host)),
-        ChangeRates.view(database),
+        ChangeRateStore.view(database),
         () -> now);
   }
 
-  private static HostStatus remembering(HostStatus host, Samples samples) {
-    if (!(host.look() instanceof PollResult.Seen look)) {
+  private static HostStatus withHistory(HostStatus host, TimeSeriesStore samples) {
+    if (!(host.lastPoll() instanceof PollResult.Success poll)) {
       return host;
     }
-    var capacities = Capacity.of(look.inventory().withUsage(look.usage()));
-    var used = new HashMap<SeriesKey, List<Sample>>();
+    var capacities = ResourceUsage.of(poll.inventory().withUsage(poll.usage()));
+    var used = new HashMap<SeriesKey, List<TimeSeriesSample>>();
     for (var capacity : capacities) {
-      if (capacity.what() != Full.FILE_SYSTEM) {
-        var current = new Sample(look.at(), (double) capacity.usage().usedBytes());
+      if (capacity.resource() != CapacityKind.FILE_SYSTEM) {
+        var current = new TimeSeriesSample(poll.at(), (double) capacity.usage().usedBytes());
         used.put(capacity.series(), recent(samples, capacity.series(), current));
       }
     }
-    var burns = HostStatus.burns(capacities, used, look.at());
-    return new HostStatus(look, look.inventory(), used, burns, Map.of(), "");
+    var burns = HostStatus.burns(capacities, used, poll.at());
+    return new HostStatus(poll, poll.inventory(), used, burns, Map.of(), "");
   }
 
-  private static List<Sample> recent(Samples samples, SeriesKey key, Sample current) {
-    var from = current.at().minus(HostMonitor.REMEMBERED);
+  private static List<TimeSeriesSample> recent(TimeSeriesStore samples, SeriesKey key, TimeSeriesSample current) {
+    var from = current.at().minus(HostMonitor.WINDOW);
     return Stream.concat(
-            samples.history(key, from, current.at(), Resolution.MINUTE).stream()
-                .map(Bucket::sample)
+            samples.history(key, from, current.at(), SampleResolution.MINUTE).stream()
+                .map(SampleAggregate::sample)
                 .filter(sample -> sample.at().isBefore(current.at())),
             Stream.of(current))
         .toList();
@@ -180,24 +180,24 @@ public record OnDemandMonitoring(
             AuditIndex.view(database)::find,
             RunHistory.view(database),
             ProblemStore.view(database),
-            Samples.openToRead(database),
-            this::watched,
+            TimeSeriesStore.openReadOnly(database),
+            this::statuses,
             host -> forecast(host, now),
             (host, uuid, at) -> null);
     return new ReportBuilder(sources, configuration, settings, now.minus(period), now).report();
   }
 
   /// The firing, unsilenced alerts, most severe first.
-  public List<Notice> standing(Instant now) {
-    var settings = AlertMapping.settings(configuration, HostStatus.inventories(watched()));
-    return AlertStore.view(database).standing(settings, now);
+  public List<AlertNotification> firing(Instant now) {
+    var settings = AlertSettingsResolver.settings(configuration, HostStatus.inventories(statuses()));
+    return AlertStore.view(database).firing(settings, now);
   }
 
   /// Sends a message that says it is a test, at once and without retries. Needs no state file.
   ///
   /// @param programs runs the programs of command channels
-  public static Delivery test(
-      Channel channel, Secrets secrets, CommandRunner programs, InstantSource clock) {
-    return channel.test(new ChannelContext(secrets::read, new Programs(programs), clock));
+  public static DeliveryAttempt test(
+      NotificationChannel channel, SecretReader secrets, CommandRunner programs, InstantSource clock) {
+    return channel.test(new ChannelContext(secrets::read, new ChannelProgramRunner(programs), clock));
   }
 }

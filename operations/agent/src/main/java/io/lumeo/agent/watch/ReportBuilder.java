@@ -2,42 +2,42 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.change.TrimGain;
-import io.lumeo.agent.forecast.ForecastRound;
+import io.lumeo.agent.change.TrimMeasurement;
+import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertStore;
-import io.lumeo.alerts.Quantity;
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.MetricUnit;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ReportSettings.Content;
-import io.lumeo.forecasts.Baseline;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.PerformanceRule.IopsFall;
-import io.lumeo.forecasts.PerformanceRule.LatencyOver;
-import io.lumeo.forecasts.Purchase;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.WeeklyBaseline;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.PerformanceRule.IopsDrop;
+import io.lumeo.forecasts.PerformanceRule.HighLatency;
+import io.lumeo.forecasts.CapacityRequirement;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.CapacityPlan;
-import io.lumeo.reports.Growth;
+import io.lumeo.reports.PoolUsageTrend;
 import io.lumeo.reports.HostReport;
-import io.lumeo.reports.Measured;
+import io.lumeo.reports.ReportedBenchmark;
 import io.lumeo.reports.PolicyReport;
 import io.lumeo.reports.ReportData;
 import io.lumeo.reports.ReportedAction;
 import io.lumeo.reports.ReportedProblem;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Duration;
@@ -61,9 +61,9 @@ import org.jspecify.annotations.Nullable;
 final class ReportBuilder {
   private static final List<Integer> PLANNED_MONTHS = List.of(3, 6, 12);
   private static final Duration MONTH = Duration.ofHours(365 * 24 / 12);
-  private static final int MOST_DEEDS = 200;
-  private static final Duration LATENCY_LASTING = LatencyOver.standard().lasting();
-  private static final Duration IOPS_WINDOW = IopsFall.standard().window();
+  private static final int MAX_ACTIONS = 200;
+  private static final Duration LATENCY_LASTING = HighLatency.defaults().duration();
+  private static final Duration IOPS_WINDOW = IopsDrop.defaults().window();
 
   /// How far back a growth chart reaches.
   private static final Duration HISTORY = Duration.ofDays(90);
@@ -84,11 +84,11 @@ final class ReportBuilder {
   ///
   /// @param outlooks the forecast of a host, by name
   record Sources(
-      Database database,
+      StateDatabase database,
       Function<AuditQuery, List<AuditRecord>> audit,
       RunHistory runs,
       ProblemStore problems,
-      Samples samples,
+      TimeSeriesStore samples,
       Supplier<List<HostStatus>> hosts,
       Function<String, Optional<HostForecast>> outlooks,
       BaselineSource baselines) {}
@@ -96,7 +96,7 @@ final class ReportBuilder {
   /// Looks up a volume's baseline.
   @FunctionalInterface
   interface BaselineSource {
-    Baseline.@Nullable Usual usual(String host, String uuid, Instant at);
+    WeeklyBaseline.@Nullable Expectation usual(String host, String uuid, Instant at);
   }
 
   /// @param from the beginning of the time it is about; it ends now
@@ -116,9 +116,9 @@ final class ReportBuilder {
     for (var inventory : inventories) {
       sources.outlooks().apply(inventory.system()).ifPresent(it -> outlooks.put(it.host(), it));
     }
-    trims = sources.audit().apply(ForecastRound.since(from).withVerbs(List.of("volume.trim")));
-    measured = MeasuredLimits.all(sources.database());
-    alerts = AlertMapping.settings(configuration, inventories);
+    trims = sources.audit().apply(ForecastJob.since(from).withVerbs(List.of("volume.trim")));
+    measured = BenchmarkLimits.all(sources.database());
+    alerts = AlertSettingsResolver.settings(configuration, inventories);
   }
 
   ReportData report() {
@@ -132,16 +132,16 @@ final class ReportBuilder {
         now,
         settings.timetable().zone(),
         names.stream().map(name -> host(name, statuses)).toList(),
-        holds(Content.ATTENTION) ? concerns(names) : List.of(),
-        holds(Content.ACTIONS) ? actions() : List.of(),
-        holds(Content.FORECASTS) ? plans() : List.of(),
-        holds(Content.PERFORMANCE) ? measured.stream().map(this::measured).toList() : List.of());
+        includes(Content.PROBLEMS) ? problems(names) : List.of(),
+        includes(Content.ACTIONS) ? actions() : List.of(),
+        includes(Content.FORECASTS) ? plans() : List.of(),
+        includes(Content.PERFORMANCE) ? measured.stream().map(this::measured).toList() : List.of());
   }
 
   /// The capacity plan of each group, and their total if there are several.
   private List<CapacityPlan> plans() {
     var plans = new ArrayList<CapacityPlan>();
-    var all = new TreeMap<Integer, List<Purchase>>();
+    var all = new TreeMap<Integer, List<CapacityRequirement>>();
     for (var inventory : inventories) {
       var outlook = outlooks.get(inventory.system());
       if (outlook != null && isAbout(inventory.system())) {
@@ -151,16 +151,16 @@ final class ReportBuilder {
       }
     }
     if (plans.size() > 1) {
-      var sums = new TreeMap<Integer, Purchase>();
-      all.forEach((months, purchases) -> sums.put(months, Purchase.sum(purchases)));
-      plans.add(plan("", "", sums));
+      var totals = new TreeMap<Integer, CapacityRequirement>();
+      all.forEach((months, purchases) -> totals.put(months, CapacityRequirement.total(purchases)));
+      plans.add(plan("", "", totals));
     }
     return plans;
   }
 
   private CapacityPlan plan(
-      Inventory inventory, HostForecast outlook, Pool group, Map<Integer, List<Purchase>> all) {
-    var purchases = new TreeMap<Integer, Purchase>();
+      Inventory inventory, HostForecast outlook, Pool group, Map<Integer, List<CapacityRequirement>> all) {
+    var purchases = new TreeMap<Integer, CapacityRequirement>();
     for (var months : PLANNED_MONTHS) {
       var day = now.plus(MONTH.multipliedBy(months));
       var purchase = outlook.purchase(inventory, group, day);
@@ -171,12 +171,12 @@ final class ReportBuilder {
   }
 
   private static CapacityPlan plan(
-      String host, String group, SortedMap<Integer, Purchase> purchases) {
+      String host, String group, SortedMap<Integer, CapacityRequirement> purchases) {
     var first = purchases.get(PLANNED_MONTHS.getFirst());
     return new CapacityPlan(
         host,
         group,
-        first == null ? 0 : first.haveBytes(),
+        first == null ? 0 : first.currentBytes(),
         purchases.entrySet().stream()
             .map(entry ->
                 new CapacityPlan.Need(
@@ -187,8 +187,8 @@ final class ReportBuilder {
         first == null ? 0 : first.unknown());
   }
 
-  private Measured measured(TuningResult result) {
-    return new Measured(
+  private ReportedBenchmark measured(TuningResult result) {
+    return new ReportedBenchmark(
         result.kind(),
         result.machine(),
         result.parameters().entrySet().stream()
@@ -204,18 +204,18 @@ final class ReportBuilder {
   private static String figure(String name, double value) {
     if (name.endsWith("_bytes_per_second")) {
       return "%s %s/s"
-          .formatted(words(name.replace("_bytes_per_second", "")), Quantity.BYTES.text(value));
+          .formatted(label(name.replace("_bytes_per_second", "")), MetricUnit.BYTES.format(value));
     }
     return name.endsWith("_seconds")
-        ? "%s %s".formatted(words(name.replace("_seconds", "")), Quantity.SECONDS.text(value))
-        : "%s %s".formatted(words(name), Quantity.COUNT.text(Math.round(value * 10) / 10.0));
+        ? "%s %s".formatted(label(name.replace("_seconds", "")), MetricUnit.SECONDS.format(value))
+        : "%s %s".formatted(label(name), MetricUnit.COUNT.format(Math.round(value * 10) / 10.0));
   }
 
-  private static String words(String name) {
+  private static String label(String name) {
     return name.replace('_', ' ');
   }
 
-  private boolean holds(Content content) {
+  private boolean includes(Content content) {
     return settings.content().contains(content);
   }
 
@@ -223,12 +223,12 @@ final class ReportBuilder {
     return settings.hosts().stream().anyMatch(glob -> glob.matches(host));
   }
 
-  private HostReport host(String name, StatusBoard statuses) {
+  private HostReport host(String name, HealthOverview statuses) {
     var host = hosts.stream().filter(any -> any.host().equals(name)).findFirst().orElse(null);
     var inventory = host == null ? null : host.inventory();
-    var history = new PolicyObservations(sources.runs(), configuration.policies());
+    var history = new PolicyMetrics(sources.runs(), configuration.policies());
     var policies =
-        history.standings(name, inventory, now).stream()
+        history.states(name, inventory, now).stream()
             .map(standing -> policy(standing, inventory))
             .toList();
     if (host == null || inventory == null) {
@@ -238,10 +238,10 @@ final class ReportBuilder {
     var report =
         HostReport.of(inventory, host.isReachable(), growths(inventory), policies, statuses)
             .withNotes(notes(host, inventory));
-    return holds(Content.SIZES) || holds(Content.HEALTH) ? report : report.withoutVolumes();
+    return includes(Content.SIZES) || includes(Content.HEALTH) ? report : report.withoutVolumes();
   }
 
-  private PolicyReport policy(PolicyObservations.Standing standing, @Nullable Inventory inventory) {
+  private PolicyReport policy(PolicyMetrics.PolicyState standing, @Nullable Inventory inventory) {
     var policy = standing.policy();
     return new PolicyReport(
         policy.title().isEmpty() ? policy.id() : policy.title(),
@@ -250,7 +250,7 @@ final class ReportBuilder {
         standing.lastVerified(),
         standing.snapshots(),
         standing.copies().stream()
-            .map(copies -> new PolicyReport.Copies(copies.copies().to(), copies.upTo()))
+            .map(copies -> new PolicyReport.ReplicationProgress(copies.copies().to(), copies.upTo()))
             .toList(),
         inventory == null ? List.of() : verdicts(ResolvedPolicy.of(policy), inventory));
   }
@@ -266,18 +266,18 @@ final class ReportBuilder {
         .toList();
   }
 
-  private Map<String, Growth> growths(Inventory inventory) {
-    var growths = new HashMap<String, Growth>();
-    if (!holds(Content.GROWTH) && !holds(Content.FORECASTS)) {
+  private Map<String, PoolUsageTrend> growths(Inventory inventory) {
+    var growths = new HashMap<String, PoolUsageTrend>();
+    if (!includes(Content.GROWTH) && !includes(Content.FORECASTS)) {
       return growths;
     }
-    var outlook = holds(Content.FORECASTS) ? outlooks.get(inventory.system()) : null;
+    var outlook = includes(Content.FORECASTS) ? outlooks.get(inventory.system()) : null;
     for (var pool : inventory.pools()) {
       if (pool.sharesAllSpace()) {
         continue;
       }
-      var key = new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED);
-      GrowthReport.of(pool, sources.samples().history(key, now.minus(HISTORY), now), outlook)
+      var key = new SeriesKey(inventory.system(), pool.uuid(), SeriesMetric.DATA_USED);
+      GrowthReportBuilder.of(pool, sources.samples().history(key, now.minus(HISTORY), now), outlook)
           .ifPresent(growth -> growths.put(pool.uuid(), growth));
     }
     return growths;
@@ -285,25 +285,25 @@ final class ReportBuilder {
 
   private List<String> notes(HostStatus host, Inventory inventory) {
     var notes = new ArrayList<String>();
-    if (holds(Content.FORECASTS)) {
+    if (includes(Content.FORECASTS)) {
       inventory.pools().forEach(pool -> notes.addAll(capacity(inventory, pool)));
     }
-    if (holds(Content.PERFORMANCE)) {
+    if (includes(Content.PERFORMANCE)) {
       notes.addAll(slowVolumes(host, inventory));
-      var limits = MeasuredLimits.of(measured, host);
+      var limits = BenchmarkLimits.of(measured, host);
       notes.addAll(limits.snapshotCosts(inventory));
       limits.demands(inventory, sources.samples(), now).stream()
           .filter(demand -> demand.isPressing(now))
           .map(demand -> demand.text(name(demand.uuid())) + ".")
           .forEach(notes::add);
     }
-    if (holds(Content.HEALTH) && !host.problem().isEmpty()) {
+    if (includes(Content.HEALTH) && !host.problem().isEmpty()) {
       notes.add("IOPS and latency are unavailable: " + host.problem());
     }
-    if (holds(Content.ACTIONS)) {
+    if (includes(Content.ACTIONS)) {
       var bytes = reclaimedBytes(host.host());
       if (bytes > 0) {
-        notes.add("Trims reclaimed %s.".formatted(Quantity.BYTES.text((double) bytes)));
+        notes.add("Trims reclaimed %s.".formatted(MetricUnit.BYTES.format((double) bytes)));
       }
     }
     return notes;
@@ -313,7 +313,7 @@ final class ReportBuilder {
     return trims.stream()
         .map(AuditRecord::entry)
         .filter(entry -> host.equals(entry.system()))
-        .mapToLong(entry -> TrimGain.in(entry).orElse(0))
+        .mapToLong(entry -> TrimMeasurement.in(entry).orElse(0))
         .sum();
   }
 
@@ -324,8 +324,8 @@ final class ReportBuilder {
     }
     var notes = new ArrayList<String>();
     var name = inventory.nameOf(pool);
-    var promises = outlook.promises().get(pool.uuid());
-    if (promises != null && promises.promisedBytes() > 0) {
+    var promises = outlook.provisioning().get(pool.uuid());
+    if (promises != null && promises.provisionedBytes() > 0) {
       notes.add("%s: %s.".formatted(name, promises.text()));
     }
     OnDemandMonitoring.relief(outlook, pool)
@@ -337,15 +337,15 @@ final class ReportBuilder {
     var notes = new ArrayList<String>();
     for (var volume : inventory.volumes()) {
       var loads = host.loads().getOrDefault(volume.uuid(), List.of());
-      var limits = AlertMapping.Limits.of(configuration.monitors(), inventory, volume);
+      var limits = AlertSettingsResolver.Limits.of(configuration.monitors(), inventory, volume);
       var usual = sources.baselines().usual(host.host(), volume.uuid(), now);
       var rules =
           List.of(
-              new IopsFall(limits.iopsDrop(), IOPS_WINDOW),
-              new LatencyOver(limits.latencySeconds(), LATENCY_LASTING));
+              new IopsDrop(limits.iopsDrop(), IOPS_WINDOW),
+              new HighLatency(limits.latencySeconds(), LATENCY_LASTING));
       for (var rule : rules) {
-        var verdict = rule.judge(loads, usual, now);
-        if (verdict.broken()) {
+        var verdict = rule.evaluate(loads, usual, now);
+        if (verdict.violated()) {
           notes.add("%s: %s.".formatted(inventory.nameOf(volume), verdict.reason()));
         }
       }
@@ -353,19 +353,19 @@ final class ReportBuilder {
     return notes;
   }
 
-  private List<ReportedProblem> concerns(List<String> names) {
+  private List<ReportedProblem> problems(List<String> names) {
     var failed =
         names.stream()
             .flatMap(host -> sources.problems().of(host).stream())
             .filter(problem -> problem.code() == ProblemCode.SNAPSHOT_RUN_FAILED)
             .toList();
     var standing =
-        AlertStore.view(sources.database()).standing(alerts, now).stream()
+        AlertStore.view(sources.database()).firing(alerts, now).stream()
             // A problem without a host belongs in every report.
             .filter(notice -> notice.alert().system().isEmpty() || isAbout(notice.alert().system()))
             .filter(notice -> failed.stream().noneMatch(run -> isAlertOf(run, notice.alert())))
             .map(ReportedProblem::of);
-    return Stream.concat(standing, failed.stream().map(ReportBuilder::concern)).toList();
+    return Stream.concat(standing, failed.stream().map(ReportBuilder::reportedProblem)).toList();
   }
 
   /// The problem of a run that failed says why, which its alert does not.
@@ -376,7 +376,7 @@ final class ReportBuilder {
   }
 
   /// Alerts cover all other problems.
-  private static ReportedProblem concern(Problem problem) {
+  private static ReportedProblem reportedProblem(Problem problem) {
     return new ReportedProblem(
         Severity.WARNING,
         problem.argument("host"),
@@ -389,14 +389,14 @@ final class ReportBuilder {
   /// The latest ones. Records are read page by page, as a week may have many thousands.
   private List<ReportedAction> actions() {
     var actions = new ArrayList<ReportedAction>();
-    var query = ForecastRound.since(from).limitedTo(MOST_DEEDS);
-    while (actions.size() < MOST_DEEDS) {
+    var query = ForecastJob.since(from).withLimit(MAX_ACTIONS);
+    while (actions.size() < MAX_ACTIONS) {
       var page = sources.audit().apply(query);
       page.stream()
           .filter(record -> !record.entry().isIntent())
           .map(this::action)
           .filter(action -> action.host().isEmpty() || isAbout(action.host()))
-          .limit(MOST_DEEDS - actions.size())
+          .limit(MAX_ACTIONS - actions.size())
           .forEach(actions::add);
       if (page.size() < query.limit()) {
         break;
@@ -414,7 +414,7 @@ final class ReportBuilder {
         entry.actor(),
         entry.verb(),
         entry.targets().stream().map(this::name).collect(Collectors.joining(", ")),
-        entry.result().word(),
+        entry.result().label(),
         entry.reason());
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.common.DurableFiles;
 import io.lumeo.configuration.settings.ReportSettings;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ record ReportDirectory(Path directory) {
   /// Keeps a report; one of the same name is replaced as a whole.
   ///
   /// @return where it lies
-  Path write(RunKey run, ReportSettings.Format format, String text) throws IOException {
+  Path write(PolicyRunKey run, ReportSettings.Format format, String text) throws IOException {
     Files.createDirectories(directory);
     var file = directory.resolve(name(run, format));
     var next =
@@ -34,7 +34,7 @@ record ReportDirectory(Path directory) {
     return file;
   }
 
-  private static String name(RunKey run, ReportSettings.Format format) {
+  private static String name(PolicyRunKey run, ReportSettings.Format format) {
     var ending =
         switch (format) {
           case HTML -> ".html";

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class ReportStore {
           );
           """);
 
-  private final Database database;
+  private final StateDatabase database;
 
   /// A pending delivery of a report.
   ///
@@ -56,15 +56,15 @@ final class ReportStore {
       String markdown,
       String html,
       int attempts,
-      Instant made,
+      Instant generated,
       Instant due) {}
 
-  private ReportStore(Database database) {
+  private ReportStore(StateDatabase database) {
     this.database = database;
   }
 
   /// @throws StateException if a newer program wrote the state file
-  static ReportStore open(Database database) throws StateException {
+  static ReportStore open(StateDatabase database) throws StateException {
     database.migrate("reports", SCRIPTS);
     return new ReportStore(database);
   }
@@ -96,7 +96,7 @@ final class ReportStore {
         upTo.toEpochMilli());
   }
 
-  boolean isMade(String report, Instant scheduled) {
+  boolean isGenerated(String report, Instant scheduled) {
     return database.read(handle ->
         handle
             .select(
@@ -125,7 +125,7 @@ final class ReportStore {
   /// Those that are kept, the latest first.
   ///
   /// @param first how far back the first of its name goes
-  List<MadeReport> made(Duration first) {
+  List<GeneratedReport> generated(Duration first) {
     return database.read(handle ->
         handle
             .select(
@@ -135,7 +135,7 @@ final class ReportStore {
             .map((row, context) -> {
               var at = Instant.ofEpochMilli(row.getLong("scheduled"));
               var previous = row.getLong("previous");
-              return new MadeReport(
+              return new GeneratedReport(
                   row.getString("report"),
                   previous == 0 ? at.minus(first) : Instant.ofEpochMilli(previous),
                   at,
@@ -146,7 +146,7 @@ final class ReportStore {
 
   /// Notes that a report was made, that everything scheduled up to `handledUpTo` is settled by
   /// that, and what is to be sent.
-  void made(
+  void generated(
       String report,
       Instant scheduled,
       String file,
@@ -171,7 +171,7 @@ final class ReportStore {
             post.file(),
             post.markdown(),
             post.html(),
-            post.made().toEpochMilli(),
+            post.generated().toEpochMilli(),
             post.due().toEpochMilli());
       }
       return posts.size();
@@ -179,7 +179,7 @@ final class ReportStore {
   }
 
   /// Forgets all but the newest `kept` files of a report, and returns them.
-  List<String> forgetAllBut(String report, int kept) {
+  List<String> prune(String report, int kept) {
     return database.write(handle -> {
       var old =
           handle

@@ -1,11 +1,11 @@
 package io.lumeo.agent.change;
 
-import static io.lumeo.agent.Workplace.GIB;
+import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.InstrumentedCommands;
-import io.lumeo.agent.Workplace;
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
@@ -42,16 +42,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ChangeServiceTest {
-  private static final Author ANNA = Author.byHand("uid:0", "anna", "local");
+  private static final ChangeAuthor ANNA = ChangeAuthor.manual("uid:0", "anna", "local");
 
   @TempDir Path directory;
-  private Workplace place;
+  private AgentFixture place;
   private MemorySystem system;
   private String home;
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(directory);
+    place = new AgentFixture(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
@@ -62,8 +62,8 @@ class ChangeServiceTest {
     place.close();
   }
 
-  private Intent intent() {
-    return Intent.scheduled("policy:daily", "snapshot.create", "host", home);
+  private AuditIntent intent() {
+    return AuditIntent.scheduled("policy:daily", "snapshot.create", "host", home);
   }
 
   private Change snapshot(String name) {
@@ -83,12 +83,12 @@ class ChangeServiceTest {
   }
 
   private static String line(AuditRecord one) {
-    return one.entry().verb() + " " + one.entry().result().word();
+    return one.entry().verb() + " " + one.entry().result().label();
   }
 
   @Test
   void aChangeHasALineBeforeItAndOneAfterItWithTheSameHash() throws IOException {
-    assertThat(attempt(snapshot("one")).isGood()).isTrue();
+    assertThat(attempt(snapshot("one")).isSuccess()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
     var hashes = place.records().stream().map(one -> one.entry().decision()).distinct().toList();
@@ -139,10 +139,10 @@ class ChangeServiceTest {
             system, intent(), new Change.Trash(home, Duration.ZERO), "try", ProgressMonitor.none());
 
     assertThat(dry.isDry()).isTrue();
-    assertThat(would.words()).isEqualTo("would take the thin snapshot one");
-    assertThat(would.isGood()).isTrue();
-    assertThat(refused.isGood()).isFalse();
-    assertThat(impossible.words()).isEqualTo("home was not made by Lumeo");
+    assertThat(would.message()).isEqualTo("would take the thin snapshot one");
+    assertThat(would.isSuccess()).isTrue();
+    assertThat(refused.isSuccess()).isFalse();
+    assertThat(impossible.message()).isEqualTo("home was not made by Lumeo");
     assertThat(lines()).containsOnly("snapshot.create dry-run").hasSize(3);
     assertThat(system.applied()).isEmpty();
   }
@@ -169,7 +169,7 @@ class ChangeServiceTest {
     var others =
         new ArrayList<>(
             List.of(new Change.ExtendVolume(home, 11 * GIB, Change.FileSystemResize.LEAVE)));
-    ChangeRequest.Wish oneMore =
+    ChangeRequest.ChangeFactory oneMore =
         seen -> {
           if (!others.isEmpty()) {
             place.changes().change(system, ANNA, others.removeFirst());
@@ -188,7 +188,7 @@ class ChangeServiceTest {
     Predicate<Change> mayUseReserve =
         change ->
             AuditLog.mayUseReserve(
-                ChangeVerbs.intent(ANNA, "host", change, Optional.empty()).verb());
+                AuditVerbMapper.intent(ANNA, "host", change, Optional.empty()).verb());
 
     assertThat(
             List.<Change>of(
@@ -240,7 +240,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aPlanThatSomebodyHasSeenIsNotReplacedByAnother() throws Exception {
+  void confirmedPlanIsNotReplaced() throws Exception {
     var sequence = system.plan(snapshot("one")).sequence();
     for (var request :
         List.of(
@@ -255,7 +255,7 @@ class ChangeServiceTest {
 
   @Test
   void aPoolThatMovesInBetweenIsPlannedForAgain() throws IOException {
-    assertThat(attempt(moving(1), snapshot("one")).isGood()).isTrue();
+    assertThat(attempt(moving(1), snapshot("one")).isSuccess()).isTrue();
 
     assertThat(lines())
         .containsExactly(
@@ -296,7 +296,7 @@ class ChangeServiceTest {
   void whateverADriverThrowsIsRecorded() throws IOException {
     for (var mishap : EnumSet.complementOf(EnumSet.of(Mishap.CRASHES, Mishap.CRASHES_AFTERWARDS))) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
-      assertThat(attempt(snapshot("s-" + mishap)).isGood()).isFalse();
+      assertThat(attempt(snapshot("s-" + mishap)).isSuccess()).isFalse();
       system.reliable();
     }
     assertThat(lines()).noneMatch(line -> line.startsWith("begin"));
@@ -310,7 +310,7 @@ class ChangeServiceTest {
       var doubts = new ArrayList<Boolean>();
       place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
       var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
-      assertThat(result.isGood()).isFalse();
+      assertThat(result.isSuccess()).isFalse();
       assertThat(doubts).as(mishap.name()).containsExactly(mishap != Mishap.IS_UNDONE);
     }
     assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
@@ -346,7 +346,7 @@ class ChangeServiceTest {
 
     assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
     assertThat(system.applied()).isEmpty();
-    place = new Workplace(directory);
+    place = new AgentFixture(directory);
     assertThat(place.recorder().open("host")).isEmpty();
   }
 
@@ -366,8 +366,8 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aLookThatNobodyEndedIsClosedAtTheNextStartAndNotBefore() throws Exception {
-    var intent = Intent.scheduled("uid:0", "snapshot.verify", "host", "uuid");
+  void abandonedInspectionIsClosedAtNextStart() throws Exception {
+    var intent = AuditIntent.scheduled("uid:0", "snapshot.verify", "host", "uuid");
     place.recorder().beginRead(intent, "uuid", "looking into it");
     assertThat(settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.verify done");
@@ -413,12 +413,12 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aPlanThatCannotBeFinishedIsTroubleUntilItIs() throws Exception {
+  void unfinishedPlanIsAProblemUntilRecovered() throws Exception {
     var crashing = failingToApply(Mishap.HANGS);
     attempt(crashing, snapshot("one"));
 
     var unwilling = failingTo("finish", system);
-    assertThat(recovery(unwilling).settle()).isFalse();
+    assertThat(recovery(unwilling).recover()).isFalse();
     assertThat(place.problems().of("host"))
         .singleElement()
         .satisfies(problem -> {
@@ -456,7 +456,7 @@ class ChangeServiceTest {
     var stat = Files.readString(Path.of("/proc/self/stat"));
     var ticks = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
     assertThat(ProcessIdentity.self().startTicks()).isPositive().isEqualTo(Long.parseLong(ticks));
-    assertThat(ProcessIdentity.self().isElsewhere()).isFalse();
+    assertThat(ProcessIdentity.self().isOtherLiveProcess()).isFalse();
     assertThat(ProcessIdentity.of(Long.MAX_VALUE).startTicks()).isZero();
   }
 
@@ -492,9 +492,9 @@ class ChangeServiceTest {
               working.join();
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
-    var recovery = new PlanRecovery(Workplace.host(looking), place.state());
+    var recovery = new PlanRecovery(AgentFixture.host(looking), place.state());
 
-    assertThat(recovery.settle()).isTrue();
+    assertThat(recovery.recover()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
   }
 
@@ -542,11 +542,11 @@ class ChangeServiceTest {
   }
 
   private boolean settle() throws Exception {
-    return recovery(system).settle();
+    return recovery(system).recover();
   }
 
   private PlanRecovery recovery(StorageSystem with) {
-    return new PlanRecovery(Workplace.host(with), place.state());
+    return new PlanRecovery(AgentFixture.host(with), place.state());
   }
 
   @Test

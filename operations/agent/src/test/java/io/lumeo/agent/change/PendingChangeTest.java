@@ -9,9 +9,9 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Redaction;
-import io.lumeo.audit.Verification;
-import io.lumeo.state.Database;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.audit.AuditChainStatus;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -25,20 +25,20 @@ class PendingChangeTest {
   @Test
   void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path directory) throws IOException {
     var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
-    try (var state = Database.open(directory.resolve("state.db"));
+    try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit =
-            AuditLog.open(place, state, InstantSource.system(), new Random(1), Redaction.none())) {
+            AuditLog.open(place, state, InstantSource.system(), new Random(1), SecretRedactor.none())) {
       var parent = ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid());
       var intent = AuditEntry.of("owner", "local", "begin.volume.delete", AuditResult.DONE, "");
       for (var ticks : List.of(parent.startTicks() + 1, parent.startTicks())) {
-        audit.begin(intent.about(List.of(), "process-%d-%d-0".formatted(parent.id(), ticks)));
+        audit.begin(intent.withTargets(List.of(), "process-%d-%d-0".formatted(parent.id(), ticks)));
       }
-      audit.begin(intent.about(List.of(), "of a plan"));
+      audit.begin(intent.withTargets(List.of(), "of a plan"));
       PendingChange.begin(audit, intent.outcome(AuditResult.DONE, ""));
 
       var open = withoutOutcome(audit);
-      PendingChange.settle(audit, open);
-      PendingChange.settle(audit, open);
+      PendingChange.closeAbandoned(audit, open);
+      PendingChange.closeAbandoned(audit, open);
 
       assertThat(withoutOutcome(audit))
           .extracting(AuditRecord::sequence)
@@ -50,6 +50,6 @@ class PendingChangeTest {
   }
 
   private static List<AuditRecord> withoutOutcome(AuditLog audit) throws IOException {
-    return ((Verification.Intact) audit.verify()).withoutOutcome();
+    return ((AuditChainStatus.Intact) audit.verify()).withoutOutcome();
   }
 }

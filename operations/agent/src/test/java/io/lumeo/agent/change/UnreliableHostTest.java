@@ -1,15 +1,15 @@
 package io.lumeo.agent.change;
 
-import static io.lumeo.agent.Workplace.GIB;
+import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.Task;
-import io.lumeo.agent.Workplace;
-import io.lumeo.agent.runs.GrowthRun;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditRecord;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -71,24 +71,24 @@ class UnreliableHostTest {
       """;
 
   /// One host and the agents that look after it one after the other.
-  private static final class Story implements AutoCloseable {
+  private static final class Simulation implements AutoCloseable {
     private final Path directory;
-    private final Workplace place;
+    private final AgentFixture place;
     private final MemorySystem system;
     private final List<String> written;
     private final List<ResolvedPolicy> policies;
     private boolean isInDoubt;
     private PlanRecovery recovery;
     private SnapshotScheduler protection;
-    private GrowthRun growth;
+    private AutoExtendRun growth;
 
-    Story() throws IOException {
+    Simulation() throws IOException {
       var memory = Path.of("/dev/shm");
       directory =
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new Workplace(directory);
+      place = new AgentFixture(directory);
       policies = place.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
       system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 20 * GIB, GIB);
@@ -102,13 +102,13 @@ class UnreliableHostTest {
 
     private void start() {
       var host =
-          Workplace.host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+          AgentFixture.host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
       recovery = new PlanRecovery(host, place.state());
       protection = new SnapshotScheduler(place.on(host));
-      growth = new GrowthRun(place.on(host));
+      growth = new AutoExtendRun(place.on(host));
     }
 
     /// What the loops of an agent do, in a row. A crash is a restart.
@@ -116,7 +116,7 @@ class UnreliableHostTest {
       try {
         if (isInDoubt) {
           isInDoubt = false;
-          if (!recovery.settle()) {
+          if (!recovery.recover()) {
             isInDoubt = true;
           }
         }
@@ -145,7 +145,7 @@ class UnreliableHostTest {
 
   @SeededTest(seeds = 100, nightly = 1000)
   void nothingIsForgottenWhateverGoesWrong(Random random) throws Exception {
-    try (var story = new Story()) {
+    try (var story = new Simulation()) {
       story.round();
       story.system.unreliable(random, 0.15, EnumSet.allOf(Mishap.class));
       for (var round = 0; round < 6; round++) {
@@ -167,7 +167,7 @@ class UnreliableHostTest {
 
   @Test
   void anIncompleteGroupIsDeletedAndCreatedAgainAfterACrash() throws Exception {
-    try (var story = new Story()) {
+    try (var story = new Simulation()) {
       story.round();
       story.place.time.pass(Duration.ofHours(1));
       var afterFirstSnapshot =
@@ -190,7 +190,7 @@ class UnreliableHostTest {
   }
 
   /// Every change that the system made has a line before it, and after it at the end.
-  private static void checkRecord(Story story) throws IOException {
+  private static void checkRecord(Simulation story) throws IOException {
     var records = story.place.records();
     var begun = hashes(records, true);
     var ended = hashes(records, false);
@@ -209,10 +209,10 @@ class UnreliableHostTest {
         .collect(Collectors.toSet());
   }
 
-  private static void checkNothingIsOpen(Story story) throws StorageSystemException {
+  private static void checkNothingIsOpen(Simulation story) throws StorageSystemException {
     assertThat(story.place.recorder().open("host")).isEmpty();
     assertThat(story.system.unfinishedPlans()).isEmpty();
-    assertThat(story.place.runs().underWay("host")).isEmpty();
+    assertThat(story.place.runs().inProgress("host")).isEmpty();
     assertThat(story.place.problems().of("host"))
         .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
     var raw = find(story, "raw");
@@ -220,12 +220,12 @@ class UnreliableHostTest {
         .isEqualTo(raw.sizeBytes());
   }
 
-  private static Volume find(Story story, String name) throws StorageSystemException {
+  private static Volume find(Simulation story, String name) throws StorageSystemException {
     return story.system.inventory().volume("vg0/" + name).orElseThrow();
   }
 
   /// While it is larger than its file system, somebody has been told or will be at the next round.
-  private static void checkHalfGrown(Story story) {
+  private static void checkHalfGrown(Simulation story) {
     var raw =
         story.system.contents().volumes().stream()
             .filter(volume -> volume.name().equals("raw"))
@@ -240,12 +240,12 @@ class UnreliableHostTest {
   }
 
   /// No run was made twice, groups are whole, and the policy goes on.
-  private static void checkSnapshots(Story story) throws StorageSystemException {
-    var made = madeAndNotTakenBack(story.system.applied());
-    var hourly = Task.snapshot("hourly");
+  private static void checkSnapshots(Simulation story) throws StorageSystemException {
+    var made = createdAndNotRolledBack(story.system.applied());
+    var hourly = RecurringTask.snapshot("hourly");
     for (var run : story.place.runs().latest(hourly, "host", Integer.MAX_VALUE)) {
       if (run.succeeded()) {
-        var key = new RunKey("hourly", run.scheduledAt());
+        var key = new PolicyRunKey("hourly", run.scheduledAt());
         assertThat(made).contains(key.snapshotName("home"), key.snapshotName("mail"));
       }
     }
@@ -257,7 +257,7 @@ class UnreliableHostTest {
   /// The names of the snapshots that were made. One is made again only after it was taken back,
   /// because its group was not complete: it is then deleted at once, whereas retention uses the
   /// trash.
-  private static Set<String> madeAndNotTakenBack(List<Plan> applied) {
+  private static Set<String> createdAndNotRolledBack(List<Plan> applied) {
     var made = new HashSet<String>();
     for (var plan : applied) {
       switch (plan.change()) {

@@ -3,20 +3,20 @@ package io.lumeo.agent.forecast;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.SpaceCounts;
-import io.lumeo.agent.watch.Configured;
-import io.lumeo.agent.watch.Fleet;
-import io.lumeo.agent.watch.Monitors;
+import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.watch.ConfigurationFixtures;
+import io.lumeo.agent.watch.HostFixture;
+import io.lumeo.agent.watch.HostMonitorRegistry;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.agent.watch.SnapshotSpaceRound;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Sample;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.agent.watch.SnapshotSpaceJob;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.policies.Bucket;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Each holds 2 GiB that the next one does not, of which 1 GiB is in no older one either.
 class SnapshotSpaceTest {
   private static final Instant NOW = Instant.parse("2026-12-31T00:00:00Z");
-  private static final long GIB = Fleet.GIB;
+  private static final long GIB = HostFixture.GIB;
 
   private final Map<String, SnapshotSpace> spaces = new HashMap<>();
   private Inventory inventory;
@@ -47,32 +47,32 @@ class SnapshotSpaceTest {
 
   @BeforeEach
   void foresee() {
-    var host = Fleet.host("db1").with(Fleet.thin("a"));
+    var host = HostFixture.host("db1").with(HostFixture.thin("a"));
     for (var month = 1; month <= 12; month++) {
       var at = Instant.parse("2026-%02d-15T00:00:00Z".formatted(month));
-      var run = new RunKey("p", at);
+      var run = new PolicyRunKey("p", at);
       var name = "a-%02d".formatted(month);
       host.with(
-          Fleet.tagged(
-              Fleet.thinSnapshot(name, "a-uuid", at),
+          HostFixture.tagged(
+              HostFixture.thinSnapshot(name, "a-uuid", at),
               SnapshotTags.of(run, "a-uuid", new TreeSet<>())));
       spaces.put(name + "-uuid", new SnapshotSpace(name + "-uuid", GIB, 2 * GIB));
     }
     inventory = host.inventory(NOW);
-    pool = inventory.pool(Fleet.POOL).orElseThrow();
-    var history = new ArrayList<Sample>();
+    pool = inventory.pool(HostFixture.POOL).orElseThrow();
+    var history = new ArrayList<TimeSeriesSample>();
     for (var day = 60; day >= 0; day--) {
       history.add(
-          new Sample(
+          new TimeSeriesSample(
               NOW.minus(Duration.ofDays(day)), (double) (host.poolUsedBytes - day * GIB / 2)));
     }
-    var key = new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED);
+    var key = new SeriesKey("db1", HostFixture.POOL, SeriesMetric.DATA_USED);
     outlook = HostForecast.of(inventory, Map.of(key, history), Map.of(), spaces, List.of(), NOW);
   }
 
   @Test
   void theOldestGiveBackWhatOnlyTheyShareAndOthersOnlyTheirOwn() {
-    var snapshots = new ReclaimableSpace(inventory, spaces);
+    var snapshots = new ReclaimableSpaceEstimator(inventory, spaces);
     assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-02-uuid"))).isEqualTo(4 * GIB);
     assertThat(snapshots.freedBytes(pool, Set.of("a-02-uuid", "a-03-uuid"))).isEqualTo(2 * GIB);
     assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-03-uuid"))).isEqualTo(3 * GIB);
@@ -80,7 +80,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatNobodyNeedsIsOfferedWithTheDaysThatItGains() {
+  void unneededSnapshotsAreOfferedWithDaysGained() {
     assertThat(OnDemandMonitoring.relief(outlook, pool).orElseThrow())
         .matches("deleting 10 snapshots frees about 20 GiB, \\+(39|40) days");
   }
@@ -88,61 +88,61 @@ class SnapshotSpaceTest {
   @Test
   void halfAsManyMonthsAreSixSnapshotsLess() {
     var configuration =
-        Configured.with(
+        ConfigurationFixtures.with(
             "policies: [{id: p, volumes: [{name: a}], schedule: '@monthly',"
                 + " retention: {daily: 0, weekly: 0, monthly: 12}}]\n");
-    var suppositions = new Scenarios(configuration, inventory, outlook, NOW);
-    var six = suppositions.whatIf(pool, new Scenario.Keep("p", Bucket.MONTH, 6)).orElseThrow();
+    var suppositions = new ScenarioEvaluator(configuration, inventory, outlook, NOW);
+    var six = suppositions.whatIf(pool, new WhatIfScenario.Keep("p", RetentionPeriod.MONTH, 6)).orElseThrow();
     assertThat(six.bytes()).isEqualTo(12.0 * GIB);
     assertThat(six.change()).isEqualTo("p keeping 6 monthly snapshots");
     assertThat(six.gained()).isBetween(Duration.ofDays(23), Duration.ofDays(25));
-    var none = suppositions.whatIf(pool, new Scenario.Keep("", Bucket.MONTH, 0)).orElseThrow();
+    var none = suppositions.whatIf(pool, new WhatIfScenario.Keep("", RetentionPeriod.MONTH, 0)).orElseThrow();
     assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
-    var three = suppositions.whatIf(pool, new Scenario.DeleteOldest(3)).orElseThrow();
+    var three = suppositions.whatIf(pool, new WhatIfScenario.DeleteOldest(3)).orElseThrow();
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
-    assertThat(suppositions.whatIf(pool, new Scenario.Keep("q", Bucket.MONTH, 0)))
+    assertThat(suppositions.whatIf(pool, new WhatIfScenario.Keep("q", RetentionPeriod.MONTH, 0)))
         .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
   }
 
   @Test
   void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path directory) throws Exception {
     var trashed =
-        Fleet.thinSnapshot("old", "a-uuid", NOW)
+        HostFixture.thinSnapshot("old", "a-uuid", NOW)
             .withTags(new TreeSet<>(Set.of(VolumeTags.trash("b"))));
-    var seen = Fleet.host("db1").with(trashed).inventory(NOW);
-    new SpaceCounts(SpaceCounts.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
-        .write(directory, Fleet.POOL);
+    var seen = HostFixture.host("db1").with(trashed).inventory(NOW);
+    new ExclusiveSizeCache(ExclusiveSizeCache.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
+        .write(directory, HostFixture.POOL);
 
-    assertThat(SpaceCounts.snapshots(directory, seen).values())
+    assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
         .containsExactly(new SnapshotSpace("old-uuid", 7, 7));
   }
 
   @Test
   void whatSnapshotsHoldIsReadAndKept(@TempDir Path directory) throws Exception {
-    var host = Fleet.host("db1").with(Fleet.thinSnapshot("a-1", "a-uuid", NOW));
+    var host = HostFixture.host("db1").with(HostFixture.thinSnapshot("a-1", "a-uuid", NOW));
     host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
-    try (var database = Database.open(directory.resolve("state.db"))) {
-      var monitors = new Monitors(Samples.open(database), (settings, at) -> Map.of());
-      monitors.look(host.seen(NOW));
-      try (var round = new SnapshotSpaceRound(monitors, () -> directory)) {
+    try (var database = StateDatabase.open(directory.resolve("state.db"))) {
+      var monitors = new HostMonitorRegistry(TimeSeriesStore.open(database), (settings, at) -> Map.of());
+      monitors.onPoll(host.seen(NOW));
+      try (var round = new SnapshotSpaceJob(monitors, () -> directory)) {
         assertThat(round.perform(NOW)).isAfter(NOW);
-        await().until(() -> !SpaceCounts.read(directory, Fleet.POOL).byUuid().isEmpty());
+        await().until(() -> !ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid().isEmpty());
       }
       var seen = host.inventory(NOW);
-      var kept = SpaceCounts.read(directory, Fleet.POOL);
-      assertThat(kept.byUuid()).containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
-      assertThat(SpaceCounts.snapshots(directory, seen).values())
+      var kept = ExclusiveSizeCache.read(directory, HostFixture.POOL);
+      assertThat(kept.byUuid()).containsEntry("a-1-uuid", new ExclusiveSizeCache.Count(3, NOW));
+      assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
           .containsExactlyElementsOf(host.spaces);
 
-      kept.with(SpaceCounts.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, Fleet.POOL)
-          .write(directory, Fleet.POOL);
+      kept.with(ExclusiveSizeCache.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, HostFixture.POOL)
+          .write(directory, HostFixture.POOL);
       host.spaces = null;
-      monitors.look(host.seen(NOW));
-      try (var failing = new SnapshotSpaceRound(monitors, () -> directory)) {
+      monitors.onPoll(host.seen(NOW));
+      try (var failing = new SnapshotSpaceJob(monitors, () -> directory)) {
         failing.perform(NOW);
       }
-      assertThat(SpaceCounts.read(directory, Fleet.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
-      assertThat(SpaceCounts.snapshots(directory, seen).values())
+      assertThat(ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
+      assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
           .as("a list's count reaches forecasts, and a failed count leaves it")
           .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));
     }

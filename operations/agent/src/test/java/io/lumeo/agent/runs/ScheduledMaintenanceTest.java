@@ -1,17 +1,17 @@
 package io.lumeo.agent.runs;
 
-import static io.lumeo.agent.Workplace.GIB;
+import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
-import io.lumeo.agent.Workplace;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.change.TrimGain;
+import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -48,13 +48,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Verifications and trims of one host.
 class ScheduledMaintenanceTest {
-  private static final String SUM = "a".repeat(64);
+  private static final String CHECKSUM = "a".repeat(64);
 
   @TempDir Path directory;
-  private Workplace place;
+  private AgentFixture place;
   private MemorySystem system;
   private String home;
-  private String manifest = SUM + "  etc/passwd\n";
+  private String manifest = CHECKSUM + "  etc/passwd\n";
   private String madeDirectory = "/tmp/lumeo-manifest-0123456789";
   private final List<String> removed = new ArrayList<>();
   private boolean stopping;
@@ -62,7 +62,7 @@ class ScheduledMaintenanceTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(directory);
+    place = new AgentFixture(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
@@ -73,8 +73,8 @@ class ScheduledMaintenanceTest {
     place.close();
   }
 
-  private HostSetup host() {
-    return Workplace.host(
+  private ManagedHost host() {
+    return AgentFixture.host(
         system,
         ScriptedCommands.answering(command ->
             switch (command.program()) {
@@ -135,14 +135,14 @@ class ScheduledMaintenanceTest {
   private RunRecord.End lastVerification() {
     return place
         .runs()
-        .last(Task.verification("nightly"), "host")
+        .last(RecurringTask.verification("nightly"), "host")
         .orElseThrow()
         .end()
         .orElseThrow();
   }
 
   @Test
-  void theNewestSnapshotIsProvenReadableWhenThatIsDue() throws Exception {
+  void newestSnapshotIsVerifiedWhenDue() throws Exception {
     var configuration = verified("");
     untilVerification(configuration);
 
@@ -173,7 +173,7 @@ class ScheduledMaintenanceTest {
 
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.FAILED);
     assertThat(lastVerification().detail()).contains("its superblock is gone");
-    assertThat(place.runs().lastSuccess(Task.verification("nightly"), "host")).isEmpty();
+    assertThat(place.runs().lastSuccess(RecurringTask.verification("nightly"), "host")).isEmpty();
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
   }
 
@@ -232,7 +232,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void aVolumeWithoutASnapshotHasNothingThatProvesAnything() throws Exception {
+  void missingSnapshotFailsVerification() throws Exception {
     var configuration = verified("");
     upkeep().round(terms(configuration), configuration.trim());
     place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
@@ -265,20 +265,20 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void aPolicyThatHasNotRunYetHasNothingToProve() throws Exception {
+  void newPolicyHasNothingToVerify() throws Exception {
     var configuration = verified("");
     place.time.passUntil(Instant.parse("2026-03-02T02:00:00Z"));
     place
         .runs()
-        .handledUpTo(Task.snapshot("nightly"), "host", place.time.instant()); // it begins now
+        .handledUpTo(RecurringTask.snapshot("nightly"), "host", place.time.instant()); // it begins now
     upkeep().round(terms(configuration), configuration.trim());
     place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(place.runs().last(Task.verification("nightly"), "host")).isEmpty();
+    assertThat(place.runs().last(RecurringTask.verification("nightly"), "host")).isEmpty();
   }
 
   @Test
-  void theSumsOfItsManifestAreCompared() throws Exception {
+  void manifestChecksumsAreCompared() throws Exception {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
     upkeep().round(terms(configuration), configuration.trim());
@@ -286,12 +286,12 @@ class ScheduledMaintenanceTest {
     assertThat(system.inspections())
         .extracting(InspectionRequest::copyOut)
         .containsExactly(List.of("/SHA256SUMS"), List.of());
-    assertThat(system.inspections().getLast().checksums()).isEqualTo(Map.of("etc/passwd", SUM));
+    assertThat(system.inspections().getLast().checksums()).isEqualTo(Map.of("etc/passwd", CHECKSUM));
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
   }
 
   @Test
-  void aManifestThatProvesNothingIsAFailure() throws Exception {
+  void unusableManifestFails() throws Exception {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
     manifest = "";
@@ -327,9 +327,9 @@ class ScheduledMaintenanceTest {
 
   @Test
   void aManifestIsReadAsSha256sumWritesIt() {
-    assertThat(Manifest.read("%s  a b\n\n%s *c\n\\%s  new\\nline\n".formatted(SUM, SUM, SUM)))
-        .isEqualTo(Map.of("a b", SUM, "c", SUM, "new\nline", SUM));
-    assertThatThrownBy(() -> Manifest.read("\n")).isInstanceOf(IllegalArgumentException.class);
+    assertThat(ChecksumManifest.read("%s  a b\n\n%s *c\n\\%s  new\\nline\n".formatted(CHECKSUM, CHECKSUM, CHECKSUM)))
+        .isEqualTo(Map.of("a b", CHECKSUM, "c", CHECKSUM, "new\nline", CHECKSUM));
+    assertThatThrownBy(() -> ChecksumManifest.read("\n")).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
@@ -342,7 +342,7 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
 
     stopping = false;
-    var deadline = new Deadline(place.time, Duration.ofMinutes(1), () -> stopping);
+    var deadline = new RunDeadline(place.time, Duration.ofMinutes(1), () -> stopping);
     deadline.report("anything", 1, 2);
     assertThat(deadline.isCancelled()).isFalse();
     place.time.pass(Duration.ofMinutes(2));
@@ -350,7 +350,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void whateverADriverThrowsProvesNothing() throws Exception {
+  void driverExceptionFailsVerification() throws Exception {
     var configuration = verified("");
     untilVerification(configuration);
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
@@ -359,7 +359,7 @@ class ScheduledMaintenanceTest {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       var result =
           run.verify("uid:0", snapshot.uuid(), snapshot.name(), List.of(), Optional.empty());
-      assertThat(result.isGood()).isFalse();
+      assertThat(result.isSuccess()).isFalse();
       system.reliable();
     }
     assertThat(place.results("snapshot.verify")).containsOnly(AuditResult.FAILED).hasSize(2);
@@ -367,7 +367,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void anInspectionThatFindsNothingToCheckProvesNothing() {
+  void emptyInspectionVerifiesNothing() {
     assertThat(new InspectionReport(List.of(), List.of()).passed()).isFalse();
   }
 
@@ -375,14 +375,14 @@ class ScheduledMaintenanceTest {
   void whatARestartInterruptedIsEnded() throws Exception {
     var configuration = verified("");
     var at = Instant.parse("2026-03-01T04:00:00Z");
-    place.runs().begin(Task.verification("nightly"), "host", at, at, at);
-    place.runs().begin(Task.trim("weekly"), "host", at, at, at);
-    place.runs().begin(Task.snapshot("nightly"), "host", at, at, at);
+    place.runs().begin(RecurringTask.verification("nightly"), "host", at, at, at);
+    place.runs().begin(RecurringTask.trim("weekly"), "host", at, at, at);
+    place.runs().begin(RecurringTask.snapshot("nightly"), "host", at, at, at);
     upkeep().round(terms(configuration), configuration.trim());
 
-    assertThat(place.runs().underWay("host"))
+    assertThat(place.runs().inProgress("host"))
         .extracting(RunRecord::task)
-        .containsExactly(Task.snapshot("nightly"));
+        .containsExactly(RecurringTask.snapshot("nightly"));
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
     assertThat(place.results("run.interrupted")).containsOnly(AuditResult.FAILED).hasSize(2);
   }
@@ -408,13 +408,13 @@ class ScheduledMaintenanceTest {
     place.time.passUntil(next);
     upkeep().round(List.of(), configuration.trim());
 
-    var end = place.runs().last(Task.trim("weekly"), "host").orElseThrow().end().orElseThrow();
+    var end = place.runs().last(RecurringTask.trim("weekly"), "host").orElseThrow().end().orElseThrow();
     assertThat(end.result()).isEqualTo(RunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
     assertThat(place.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
     assertThat(place.records("volume.trim"))
-        .extracting(record -> TrimGain.in(record.entry()))
+        .extracting(record -> TrimMeasurement.in(record.entry()))
         .containsExactlyInAnyOrder(OptionalLong.of(3 * GIB), OptionalLong.of(0));
     assertThat(place.records("volume.trim"))
         .filteredOn(record -> record.entry().targets().equals(List.of(home)))

@@ -1,15 +1,15 @@
 package io.lumeo.agent.runs;
 
-import static io.lumeo.agent.Workplace.GIB;
+import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
-import io.lumeo.agent.Workplace;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.audit.AuditResult;
@@ -18,7 +18,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.GrowthTarget;
-import io.lumeo.policies.RunKey;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageCapability;
@@ -57,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Snapshots and retention of one host, from the configuration to what is on the host.
 class SnapshotSchedulerTest {
   @TempDir Path directory;
-  private Workplace place;
+  private AgentFixture place;
   private MemorySystem system;
   private String home;
   private String mail;
@@ -68,7 +68,7 @@ class SnapshotSchedulerTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(directory);
+    place = new AgentFixture(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
@@ -80,8 +80,8 @@ class SnapshotSchedulerTest {
     place.close();
   }
 
-  private HostSetup host() {
-    return Workplace.host(
+  private ManagedHost host() {
+    return AgentFixture.host(
         system,
         ScriptedCommands.answering(command -> {
           hooks.add(command.program());
@@ -105,7 +105,7 @@ class SnapshotSchedulerTest {
     return protection(host());
   }
 
-  private SnapshotScheduler protection(HostSetup host) {
+  private SnapshotScheduler protection(ManagedHost host) {
     return new SnapshotScheduler(
         new RunContext(
             host,
@@ -165,9 +165,9 @@ class SnapshotSchedulerTest {
           assertThat(snapshot.name()).isEqualTo("home-nightly-20260302T010000Z");
           assertThat(snapshot.readOnly()).isTrue();
           assertThat(SnapshotTags.run(snapshot.tags()))
-              .isEqualTo(new RunKey("nightly", Instant.parse("2026-03-02T01:00:00Z")));
+              .isEqualTo(new PolicyRunKey("nightly", Instant.parse("2026-03-02T01:00:00Z")));
         });
-    assertThat(place.runs().lastSuccess(Task.snapshot("nightly"), "host"))
+    assertThat(place.runs().lastSuccess(RecurringTask.snapshot("nightly"), "host"))
         .get()
         .satisfies(run -> {
           assertThat(run.scheduledAt()).isEqualTo("2026-03-02T01:00:00Z");
@@ -262,7 +262,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names())
         .containsExactly("home-nightly-20260302T010000Z", "home-nightly-20260306T010000Z");
-    assertThat(place.runs().skipped(Task.snapshot("nightly"), "host")).isEqualTo(3);
+    assertThat(place.runs().skipped(RecurringTask.snapshot("nightly"), "host")).isEqualTo(3);
     assertThat(place.records("snapshot.skip"))
         .singleElement()
         .satisfies(one -> {
@@ -285,7 +285,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatIsNoLongerKeptGoesToTheTrashAndAfterADayForGood() throws Exception {
+  void expiredSnapshotsAreTrashedThenPurged() throws Exception {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 6);
@@ -300,7 +300,7 @@ class SnapshotSchedulerTest {
     assertThat(place.records("snapshot.delete").getFirst().entry().reason())
         .contains("day 2026-03-02 is past the 3 daily that are kept");
     assertThat(place.results("trash.purge")).containsExactly(AuditResult.DONE);
-    assertThat(place.runs().last(Task.retention("nightly"), "host"))
+    assertThat(place.runs().last(RecurringTask.retention("nightly"), "host"))
         .get()
         .matches(RunRecord::succeeded);
     at("2026-03-07T00:59:00Z");
@@ -308,7 +308,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void theTrashMakesRoomInAPoolThatIsNearlyFull() throws Exception {
+  void trashIsPurgedEarlyInNearlyFullPool() throws Exception {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 6);
@@ -332,7 +332,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatIsRestoredWhileTheTrashMakesRoomStays() throws Exception {
+  void restoredSnapshotSurvivesEarlyPurge() throws Exception {
     var uuids = new ArrayList<String>();
     for (var name : List.of("expired", "wanted")) {
       var tags = new TreeSet<>(Set.of("lumeo.policy=nightly"));
@@ -347,7 +347,7 @@ class SnapshotSchedulerTest {
     var before = system.inventory();
     system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), ProgressMonitor.none());
 
-    new TrashRun(place.on(host())).run(before, place.time.instant());
+    new TrashPurger(place.on(host())).run(before, place.time.instant());
 
     assertThat(names()).containsExactly("wanted");
   }
@@ -358,12 +358,12 @@ class SnapshotSchedulerTest {
     var terms = nightly();
     runNightly(protection, terms, 4);
     at("2026-03-05T01:00:00Z");
-    var key = new RunKey("nightly", Instant.parse("2026-03-05T01:00:00Z"));
+    var key = new PolicyRunKey("nightly", Instant.parse("2026-03-05T01:00:00Z"));
     var dry = run(true, terms.getFirst(), key, Set.of(home));
     assertThat(dry.lines())
         .singleElement()
         .satisfies(line ->
-            assertThat(line.result().words())
+            assertThat(line.result().message())
                 .isEqualTo("would take the thin snapshot home-nightly-20260305T010000Z"));
     var gone = new RetentionRun(place.on(host(), true)).runAfter(dry, terms.getFirst());
     assertThat(gone.lines())
@@ -376,14 +376,14 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private RunReport run(boolean isDry, ResolvedPolicy terms, RunKey key, Set<String> volumes)
+  private RunReport run(boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes)
       throws Exception {
     return new SnapshotRun(place.on(host(), isDry), terms, key.scheduledAt())
         .run(new TreeSet<>(volumes), system.basicInventory());
   }
 
   @Test
-  void whatSomebodyHoldsOrHasOpenOrVerifiesIsKept() throws Exception {
+  void heldOpenOrVerifyingSnapshotsAreKept() throws Exception {
     var protection = protection();
     var terms = nightly();
     protection.round(terms);
@@ -393,7 +393,7 @@ class SnapshotSchedulerTest {
       protection.round(terms);
       var newest = snapshots().getLast();
       switch (day) {
-        case 2 -> assertThat(restores.hold(host(), newest, "audit-2026").isGood()).isTrue();
+        case 2 -> assertThat(restores.hold(host(), newest, "audit-2026").isSuccess()).isTrue();
         case 3 -> system.setOpen(newest.uuid(), true);
         case 4 -> inspected.add(newest.uuid());
         default -> {}
@@ -401,7 +401,7 @@ class SnapshotSchedulerTest {
     }
     assertThat(names()).hasSize(6);
 
-    assertThat(restores.release(host(), snapshots().getFirst(), "audit-2026").isGood()).isTrue();
+    assertThat(restores.release(host(), snapshots().getFirst(), "audit-2026").isSuccess()).isTrue();
     system.setOpen(snapshots().get(1).uuid(), false);
     inspected.clear();
     place.time.pass(Duration.ofHours(1));
@@ -450,7 +450,7 @@ class SnapshotSchedulerTest {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(nightly());
     }
-    assertThat(place.runs().selected(Task.snapshot("nightly"), "host")).hasValue(1);
+    assertThat(place.runs().selected(RecurringTask.snapshot("nightly"), "host")).hasValue(1);
     assertThat(names()).hasSize(3);
 
     var renamed =
@@ -471,7 +471,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names())
         .containsExactly("home-nightly-20260303T010000Z", "home-nightly-20260304T010000Z");
-    assertThat(place.runs().selected(Task.snapshot("nightly"), "host")).hasValue(0);
+    assertThat(place.runs().selected(RecurringTask.snapshot("nightly"), "host")).hasValue(0);
     assertThat(place.results("snapshot.delete")).containsExactly(AuditResult.DONE);
   }
 
@@ -526,7 +526,7 @@ class SnapshotSchedulerTest {
     assertThat(
             place
                 .runs()
-                .last(Task.snapshot("hooked"), "host")
+                .last(RecurringTask.snapshot("hooked"), "host")
                 .orElseThrow()
                 .end()
                 .orElseThrow()
@@ -538,7 +538,7 @@ class SnapshotSchedulerTest {
   void aHookIsToldWhatItIsFor() throws Exception {
     var heard = new ArrayList<HostCommand>();
     var host =
-        Workplace.host(
+        AgentFixture.host(
             system,
             ScriptedCommands.answering(command -> {
               heard.add(command);
@@ -642,26 +642,26 @@ class SnapshotSchedulerTest {
 
     assertThat(applied).hasSize(1);
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(SnapshotTags.isWholeGroup(snapshots().stream().map(Volume::tags).toList())).isTrue();
+    assertThat(SnapshotTags.isCompleteGroup(snapshots().stream().map(Volume::tags).toList())).isTrue();
     assertThat(place.records("snapshot.create").getLast().entry().targets())
         .containsExactly(home, mail);
   }
 
   @Test
-  void aGroupIsMadeAnewAfterACrashWhileItWasTakenBack() throws Exception {
+  void groupIsRecreatedAfterCrashDuringRollback() throws Exception {
     var terms = together();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
+    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), ProgressMonitor.none());
     place.restart();
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(place.runs().last(Task.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
   }
 
   @Test
@@ -670,8 +670,8 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
         ProgressMonitor.none());
@@ -681,7 +681,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(place.time.instant());
-    assertThat(place.runs().last(Task.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
   }
 
   @Test
@@ -689,7 +689,7 @@ class SnapshotSchedulerTest {
     var policy = together().getFirst();
     var now = place.time.instant();
     var seenByBoth = system.basicInventory();
-    run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+    run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var group = names();
 
     var late = new SnapshotRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
@@ -702,12 +702,12 @@ class SnapshotSchedulerTest {
   void aNewRunLeavesHalfAGroupToTheRunThatIsMakingIt() throws Exception {
     var policy = together().getFirst();
     var now = place.time.instant();
-    run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+    run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var notYetMade = snapshots().getLast();
     system.apply(system.plan(new Change.Delete(notYetMade.uuid())), ProgressMonitor.none());
     var half = names();
 
-    var late = run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+    var late = run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
 
     assertThat(late.result()).isEqualTo(RunRecord.Result.REFUSED);
     assertThat(names()).hasSize(1).isEqualTo(half);
@@ -719,8 +719,8 @@ class SnapshotSchedulerTest {
     protection().round(together());
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    run(false, together().getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    run(false, together().getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
     place.restart();
     at("2026-03-02T01:20:00Z");
@@ -739,7 +739,7 @@ class SnapshotSchedulerTest {
                 """));
 
     assertThat(snapshots()).isEqualTo(made);
-    assertThat(place.runs().last(Task.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
   }
 
   /// However many volumes there are, each snapshot is looked at once for all of them.
@@ -752,7 +752,7 @@ class SnapshotSchedulerTest {
     many.addAll(Collections.nCopies(999, snapshots().getFirst()));
     var read = new AtomicInteger();
     var snapshots =
-        HostSnapshots.of(
+        SnapshotIndex.of(
             new Inventory(
                 inventory.system(),
                 inventory.takenAt(),
@@ -912,7 +912,7 @@ class SnapshotSchedulerTest {
         List.of(
             refusal("kind: classic", "home", "home is thin"),
             refusal("kind: thin", "raw", "raw does not support thin snapshots"));
-    assertThat(choices).allMatch(SnapshotChoice.Refused.class::isInstance);
+    assertThat(choices).allMatch(SnapshotDecision.Refused.class::isInstance);
 
     system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 8 * GIB);
@@ -920,20 +920,20 @@ class SnapshotSchedulerTest {
     for (var i = 0; i < 20; i++) {
       system.write(home, GIB);
     }
-    assertThat(((SnapshotChoice.Refused) choice("kind: auto", "home", "")).reason())
+    assertThat(((SnapshotDecision.Refused) choice("kind: auto", "home", "")).reason())
         .contains("over 70 %, where LVM extends it");
   }
 
-  private SnapshotChoice refusal(String kind, String volume, String words) throws Exception {
+  private SnapshotDecision refusal(String kind, String volume, String arguments) throws Exception {
     if (system.inventory().volume("vg0/raw").isEmpty()) {
       system.thickVolume("vg0", "raw", GIB);
     }
     var choice = choice(kind, volume, "");
-    assertThat(((SnapshotChoice.Refused) choice).reason()).contains(words);
+    assertThat(((SnapshotDecision.Refused) choice).reason()).contains(arguments);
     return choice;
   }
 
-  private SnapshotChoice choice(String snapshot, String volume, String more) throws Exception {
+  private SnapshotDecision choice(String snapshot, String volume, String more) throws Exception {
     var terms =
         policies(
                 """
@@ -965,11 +965,11 @@ class SnapshotSchedulerTest {
             return OptionalLong.of(GIB / 24);
           }
         };
-    return SnapshotChoice.of(
+    return SnapshotDecision.of(
         new RunContext(host(), place.state(), forecasts, () -> false),
         terms,
-        new RunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
-        HostSnapshots.of(inventory),
+        new PolicyRunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
+        SnapshotIndex.of(inventory),
         inventory.volume("vg0/" + volume).orElseThrow(),
         0);
   }
@@ -979,16 +979,16 @@ class SnapshotSchedulerTest {
     system.thickVolume("vg0", "raw", 10 * GIB);
 
     // GIB a day, two snapshots of a day each at most, twice that for safety.
-    assertThat(((SnapshotChoice.Make) choice("kind: auto", "raw", "")).change().store())
+    assertThat(((SnapshotDecision.Create) choice("kind: auto", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(4 * GIB));
-    assertThat(((SnapshotChoice.Make) choice("store: 10%", "raw", "")).change().store())
+    assertThat(((SnapshotDecision.Create) choice("store: 10%", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(GIB));
-    assertThat(((SnapshotChoice.Make) choice("store: 10%", "raw", "")).reason())
+    assertThat(((SnapshotDecision.Create) choice("store: 10%", "raw", "")).reason())
         .contains("10 % as configured");
   }
 
   @Test
-  void theOldestIsDeletedForGoodWhenTooLittleIsFree() throws Exception {
+  void oldestIsPurgedWhenSpaceIsLow() throws Exception {
     var terms =
         policies(
             """
@@ -1022,7 +1022,7 @@ class SnapshotSchedulerTest {
         run(
             true,
             terms.getFirst(),
-            new RunKey("nightly", Instant.parse("2026-03-07T01:00:00Z")),
+            new PolicyRunKey("nightly", Instant.parse("2026-03-07T01:00:00Z")),
             Set.of(home));
     assertThat(dry.result()).isEqualTo(RunRecord.Result.REFUSED);
   }
@@ -1043,7 +1043,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aRunThatACrashInterruptedIsGoneOnWith() throws Exception {
+  void interruptedRunResumes() throws Exception {
     var terms =
         policies(
             """
@@ -1061,7 +1061,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     var calls = new int[1];
     var crashing =
-        Workplace.host(
+        AgentFixture.host(
             system,
             ScriptedCommands.answering(command -> {
               hooks.add(command.program());
@@ -1072,14 +1072,14 @@ class SnapshotSchedulerTest {
             }));
     assertThatThrownBy(() -> protection(crashing).round(terms)).isInstanceOf(AssertionError.class);
     assertThat(names()).hasSize(2);
-    assertThat(place.runs().underWay("host")).hasSize(1);
+    assertThat(place.runs().inProgress("host")).hasSize(1);
     place.restart();
     hooks.clear();
     protection().round(terms);
 
     assertThat(names()).hasSize(2);
-    assertThat(place.runs().underWay("host")).isEmpty();
-    assertThat(place.runs().latest(Task.snapshot("two"), "host", 9)).hasSize(1);
+    assertThat(place.runs().inProgress("host")).isEmpty();
+    assertThat(place.runs().latest(RecurringTask.snapshot("two"), "host", 9)).hasSize(1);
     // Whoever was stopped is let go on, although there was nothing left to take.
     assertThat(hooks).containsExactly("/bin/go");
   }
@@ -1096,7 +1096,7 @@ class SnapshotSchedulerTest {
                 after:
                   - command: [/bin/go]
             """);
-    var task = Task.snapshot("old");
+    var task = RecurringTask.snapshot("old");
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
@@ -1131,7 +1131,7 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var stopped =
-        Workplace.host(
+        AgentFixture.host(
             system,
             ScriptedCommands.answering(_ -> {
               throw new InterruptedException("the agent ends");
@@ -1174,7 +1174,7 @@ class SnapshotSchedulerTest {
                 after:
                   - command: [/bin/go]
             """);
-    var task = Task.snapshot("old");
+    var task = RecurringTask.snapshot("old");
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
@@ -1190,12 +1190,12 @@ class SnapshotSchedulerTest {
           assertThat(end.detail()).contains("too late to resume");
         });
 
-    place.runs().begin(Task.snapshot("gone"), "host", scheduled, scheduled, scheduled);
+    place.runs().begin(RecurringTask.snapshot("gone"), "host", scheduled, scheduled, scheduled);
     protection().round(terms);
     assertThat(
             place
                 .runs()
-                .last(Task.snapshot("gone"), "host")
+                .last(RecurringTask.snapshot("gone"), "host")
                 .orElseThrow()
                 .end()
                 .orElseThrow()
@@ -1204,14 +1204,14 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void cleanUpThatFailsIsTroubleUntilItSucceeds() throws Exception {
+  void failedCleanupIsAProblemUntilItSucceeds() throws Exception {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 4);
     // Its own tag is gone, so the system takes it for somebody else's and does not remove it.
     var failing = new FailingTrash(system);
     at("2026-03-05T01:00:00Z");
-    protection(Workplace.host(failing)).round(terms);
+    protection(AgentFixture.host(failing)).round(terms);
     assertThat(place.problems().of("host"))
         .singleElement()
         .satisfies(
@@ -1225,7 +1225,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatSomebodyHoldsStaysInTheTrashWithoutAWord() throws Exception {
+  void heldSnapshotStaysInTrashSilently() throws Exception {
     var terms = nightly();
     protection().round(terms);
     for (var day = 2; day < 6; day++) {
@@ -1253,7 +1253,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatCannotLeaveTheTrashIsTroubleUntilItCan() throws Exception {
+  void failedPurgeIsAProblemUntilItSucceeds() throws Exception {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 5);
@@ -1324,7 +1324,7 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     protection().round(nightly(), seen);
-    assertThat(place.runs().firstSeen(Task.snapshot("nightly"), "host")).isPresent();
+    assertThat(place.runs().firstSeen(RecurringTask.snapshot("nightly"), "host")).isPresent();
   }
 
   @Test
@@ -1358,7 +1358,7 @@ class SnapshotSchedulerTest {
                 schedule: 0 1 * * *
             """);
     assertThat(protection().round(terms)).isEqualTo(Instant.MAX);
-    assertThat(place.runs().firstSeen(Task.snapshot("others"), "host")).isEmpty();
+    assertThat(place.runs().firstSeen(RecurringTask.snapshot("others"), "host")).isEmpty();
   }
 
   @Test
@@ -1378,18 +1378,18 @@ class SnapshotSchedulerTest {
 
     assertThat(
             new SnapshotOperations(warning, place.recorder(), "uid:0", "local")
-                .toNewVolume(host(), snapshot, "home-as-it-was", ProgressMonitor.none())
-                .isGood())
+                .createClone(host(), snapshot, "home-as-it-was", ProgressMonitor.none())
+                .isSuccess())
         .isTrue();
     assertThat(
             restores
-                .files(
+                .restoreFiles(
                     host(), snapshot, List.of("/etc/passwd"), Path.of("/tmp/out"), ProgressMonitor.none())
                 .copied())
         .containsExactly("/tmp/out/passwd");
     assertThat(
             restores
-                .inPlace(
+                .rollBack(
                     host(),
                     system.inventory(),
                     volume,
@@ -1397,7 +1397,7 @@ class SnapshotSchedulerTest {
                     true,
                     place.time.instant(),
                     ProgressMonitor.none())
-                .isGood())
+                .isSuccess())
         .isTrue();
 
     assertThat(names()).contains("home-before-restore-20260302T010000Z", snapshot.name());
@@ -1409,12 +1409,12 @@ class SnapshotSchedulerTest {
     var dry =
         new SnapshotOperations(place.changes().dryRun(true), place.recorder(), "uid:0", "local");
     assertThat(
-            dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()).copied())
+            dry.restoreFiles(host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()).copied())
         .isEmpty();
     var gone = system.inventory().volume("vg0/home-as-it-was").orElseThrow();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     assertThatThrownBy(
-            () -> restores.files(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
+            () -> restores.restoreFiles(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThat(place.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);

@@ -2,12 +2,12 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.channel.Delivery;
+import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ class ConfiguredChannelsTest {
 
   @Test
   void aWebhookIsSignedWithTheSecretAsItIsNow() throws IOException {
-    try (var receiver = Pings.open()) {
+    try (var receiver = RecordingPingServer.open()) {
       environment.put("TOKEN", "t0ken");
       var key = directory.resolve("key");
       var configuration =
@@ -41,9 +41,9 @@ class ConfiguredChannelsTest {
           .as("a missing secret keeps nothing from starting")
           .contains("channel c: cannot read a secret from " + key);
       secret("key", "sesame");
-      assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
       secret("key", "open sesame");
-      assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.signatures).hasSize(2).doesNotHaveDuplicates();
       assertThat(receiver.authorizations).containsOnly("Bearer t0ken");
       assertThat(receiver.bodies.getFirst()).contains("This is a test of channel c");
@@ -52,7 +52,7 @@ class ConfiguredChannelsTest {
 
   @Test
   void aPrivateAddressMustBeMeant() throws IOException {
-    try (var receiver = Pings.open()) {
+    try (var receiver = RecordingPingServer.open()) {
       for (var template : new String[] {"generic", "ntfy", "slack", "discord"}) {
         var configuration =
             channel(
@@ -74,13 +74,13 @@ class ConfiguredChannelsTest {
   @Test
   void anAlertmanagerGetsItsToken() throws IOException {
     environment.put("TOKEN", "t0ken");
-    try (var receiver = Pings.open()) {
+    try (var receiver = RecordingPingServer.open()) {
       var configuration =
           channel("kind: alertmanager, token: env:TOKEN, url: '%s'".formatted(receiver.address()));
-      assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.paths).containsExactly("/secret/api/v2/alerts");
       var channel = configuration.channels().getFirst();
-      assertThat(channel.wantsWhatStands()).isTrue();
+      assertThat(channel.requiresResend()).isTrue();
       assertThat(channel.retries()).isEqualTo(11);
     }
   }
@@ -101,7 +101,7 @@ class ConfiguredChannelsTest {
   @Test
   void aProgramGetsTheMessageAndItsEndCounts() {
     var configuration = channel("kind: command, command: [/bin/page, storage]");
-    assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
+    assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
     assertThat(programs.ran().getFirst().arguments()).containsExactly("/bin/page", "storage");
     programs = ScriptedCommands.answering(command -> ScriptedCommands.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("exited with status 4: busy");
@@ -120,16 +120,16 @@ class ConfiguredChannelsTest {
   }
 
   private static Configuration channel(String settings) {
-    return Configured.with("channels: [{name: c, %s}]\n".formatted(settings));
+    return ConfigurationFixtures.with("channels: [{name: c, %s}]\n".formatted(settings));
   }
 
-  private Delivery test(Configuration configuration) {
+  private DeliveryAttempt test(Configuration configuration) {
     return OnDemandMonitoring.test(
         configuration.channels().getFirst(), secrets(), programs, () -> NOW);
   }
 
-  private Secrets secrets() {
-    return new Secrets(name -> Optional.ofNullable(environment.get(name)));
+  private SecretReader secrets() {
+    return new SecretReader(name -> Optional.ofNullable(environment.get(name)));
   }
 
   private Path secret(String name, String text) throws IOException {

@@ -3,7 +3,7 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.metrics.MetricsPage;
-import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.MetricSample;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -22,13 +22,13 @@ class MetricsServerTest {
   private static final int PAGE_BYTES = 12 << 20;
 
   @Test
-  void theOldestScrapeThatIsNotReadMakesRoomForANewOne() throws IOException {
+  void newScrapeEvictsOldestUnreadOne() throws IOException {
     var page = new MetricsPage();
     var labels = Map.of("host", "h".repeat(PAGE_BYTES));
-    page.update(List.of(Observation.of("lumeo_host_up", labels, 1)), Instant.now());
+    page.update(List.of(MetricSample.of("lumeo_host_up", labels, 1)), Instant.now());
     var scrapes = new ArrayList<Socket>();
     try (var server = MetricsServer.open(0, page, InstantSource.system())) {
-      for (int i = 0; i <= MetricsServer.MOST_SCRAPES; i++) {
+      for (int i = 0; i <= MetricsServer.MAX_SCRAPES; i++) {
         scrapes.add(scrape(server.port()));
       }
       assertThat(rest(scrapes.getFirst())).isLessThan(PAGE_BYTES);

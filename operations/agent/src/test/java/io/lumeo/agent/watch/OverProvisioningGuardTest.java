@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 /// What is promised counts in the pool that will hold the data.
 class OverProvisioningGuardTest {
   private static boolean admits(Change change) {
-    return new OverProvisioningGuard(Configured.with(""), Optional.empty())
-            .judge(SampleDataPool.inventory(), change, Instant.EPOCH)
-        instanceof AdmissionCheck.Open;
+    return new OverProvisioningGuard(ConfigurationFixtures.with(""), Optional.empty())
+            .check(SampleDataPool.inventory(), change, Instant.EPOCH)
+        instanceof AdmissionCheck.Allowed;
   }
 
   @Test

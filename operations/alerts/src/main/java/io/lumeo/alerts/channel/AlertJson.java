@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.Message;
-import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotification;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -18,12 +18,12 @@ public final class AlertJson {
   /// Reads an alert or a message that was stored with [Json#writeString].
   ///
   /// @throws InvalidJsonException if the text is malformed or does not match `type`
-  public static <T> T stored(String json, Class<T> type) throws InvalidJsonException {
+  public static <T> T parseStored(String json, Class<T> type) throws InvalidJsonException {
     return JsonRecordMapper.fromStoredTree(
         Json.read("the row", json.getBytes(StandardCharsets.UTF_8)), type);
   }
 
-  static Map<String, Object> payload(Message message) {
+  static Map<String, Object> payload(AlertMessage message) {
     var json = new LinkedHashMap<String, Object>();
     json.put("apiVersion", "lumeo/v1");
     json.put("kind", "AlertMessage");
@@ -34,7 +34,7 @@ public final class AlertJson {
     return json;
   }
 
-  private static Map<String, @Nullable Object> payload(Notice notice) {
+  private static Map<String, @Nullable Object> payload(AlertNotification notice) {
     var alert = notice.alert();
     var json = new LinkedHashMap<String, @Nullable Object>();
     json.put("fingerprint", alert.fingerprint());

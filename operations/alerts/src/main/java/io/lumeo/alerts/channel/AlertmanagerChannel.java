@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.Message;
-import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotification;
 import io.lumeo.common.json.Json;
 import java.net.URI;
 import java.time.Duration;
@@ -17,15 +17,15 @@ import java.util.stream.Stream;
 /// every minute, each with an expiry time.
 ///
 /// A change of `severity` is a new alert to Alertmanager; the milder one expires within
-/// [#BELIEVED_FOR].
+/// [#ALERT_TTL].
 ///
 /// @param address such as `http://localhost:9093`. It is often on the next machine, so private
 ///   addresses are allowed
 /// @param token a bearer token
 public record AlertmanagerChannel(
     String name, URI address, Optional<SecretSource> token, Duration timeout, int retries)
-    implements Channel {
-  static final Duration BELIEVED_FOR = Duration.ofMinutes(5);
+    implements NotificationChannel {
+  static final Duration ALERT_TTL = Duration.ofMinutes(5);
 
   /// An alert in Alertmanager's API.
   private record PostableAlert(
@@ -40,19 +40,19 @@ public record AlertmanagerChannel(
   }
 
   @Override
-  public boolean wantsWhatStands() {
+  public boolean requiresResend() {
     return true;
   }
 
   @Override
-  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
+  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
     var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
     var url = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
-    WebhookSender.within(timeout, AddressRule.ANY)
+    WebhookSender.withTimeout(timeout, AddressFilter.ANY)
         .post(url, context.headers(name, token), Json.write(alerts));
   }
 
-  private static PostableAlert alert(Notice notice, Instant at) {
+  private static PostableAlert alert(AlertNotification notice, Instant at) {
     var labels = new TreeMap<>(notice.alert().labels());
     labels.put("alertname", notice.alert().rule());
     labels.put("severity", notice.severity().label());
@@ -68,6 +68,6 @@ public record AlertmanagerChannel(
     }
     var end = notice.endedAt();
     return new PostableAlert(
-        labels, annotations, notice.begunAt(), end == null ? at.plus(BELIEVED_FOR) : end);
+        labels, annotations, notice.begunAt(), end == null ? at.plus(ALERT_TTL) : end);
   }
 }

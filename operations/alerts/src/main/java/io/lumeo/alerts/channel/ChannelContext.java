@@ -24,7 +24,7 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
   }
 
   /// @param channel who needs it, for the message
-  Secret read(String channel, SecretSource source) throws DeliveryFailure {
+  Secret read(String channel, SecretSource source) throws DeliveryException {
     try {
       return secrets.read(source);
     } catch (IOException e) {
@@ -34,8 +34,8 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
 
   /// Reads a channel's URL. The URL is a secret, so it never appears in an exception.
   ///
-  /// @throws DeliveryFailure if it is unreadable or malformed
-  public URI address(String channel, SecretSource source) throws DeliveryFailure {
+  /// @throws DeliveryException if it is unreadable or malformed
+  public URI address(String channel, SecretSource source) throws DeliveryException {
     try {
       return URI.create(read(channel, source).reveal());
     } catch (IllegalArgumentException e) {
@@ -44,7 +44,7 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
   }
 
   /// The headers of a JSON request, with the bearer token if there is one.
-  Map<String, String> headers(String channel, Optional<SecretSource> token) throws DeliveryFailure {
+  Map<String, String> headers(String channel, Optional<SecretSource> token) throws DeliveryException {
     var headers = new LinkedHashMap<>(Map.of("Content-Type", "application/json"));
     if (token.isPresent()) {
       headers.put("Authorization", "Bearer " + read(channel, token.get()).reveal());
@@ -52,7 +52,7 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
     return headers;
   }
 
-  static DeliveryFailure unusable(String channel, @Nullable String why) {
-    return DeliveryFailure.passing("channel %s: %s".formatted(channel, why));
+  static DeliveryException unusable(String channel, @Nullable String reason) {
+    return DeliveryException.temporary("channel %s: %s".formatted(channel, reason));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.Message;
+import io.lumeo.alerts.AlertMessage;
 import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.time.Duration;
@@ -9,29 +9,29 @@ import java.util.List;
 /// A channel that passes messages to a local program, as JSON on standard input and never as
 /// arguments.
 public record CommandChannel(String name, List<String> command, Duration deadline)
-    implements Channel {
-  private static final int COMPLAINT_LIMIT = 200;
+    implements NotificationChannel {
+  private static final int MAX_STDERR_LENGTH = 200;
 
   @Override
-  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
+  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
     var input = Json.write(AlertJson.payload(message));
     try {
-      var ending = context.programs().run(command, input, deadline);
-      if (ending.exit() != 0) {
-        throw DeliveryFailure.passing(
+      var result = context.programs().run(command, input, deadline);
+      if (result.exit() != 0) {
+        throw DeliveryException.temporary(
             "%s exited with status %d: %s"
-                .formatted(command.getFirst(), ending.exit(), firstOf(ending.stderr())));
+                .formatted(command.getFirst(), result.exit(), truncate(result.stderr())));
       }
     } catch (IOException e) {
-      throw DeliveryFailure.passing(
+      throw DeliveryException.temporary(
           "cannot run %s: %s".formatted(command.getFirst(), e.getMessage()));
     }
   }
 
-  private static String firstOf(String complaint) {
-    var stripped = complaint.strip();
-    return stripped.length() <= COMPLAINT_LIMIT
+  private static String truncate(String stderr) {
+    var stripped = stderr.strip();
+    return stripped.length() <= MAX_STDERR_LENGTH
         ? stripped
-        : stripped.substring(0, COMPLAINT_LIMIT) + "…";
+        : stripped.substring(0, MAX_STDERR_LENGTH) + "…";
   }
 }

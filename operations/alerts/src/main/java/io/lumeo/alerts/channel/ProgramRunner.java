@@ -11,11 +11,11 @@ public interface ProgramRunner {
   ///
   /// @param exit its exit status
   /// @param stderr its standard error, possibly truncated
-  record Ending(int exit, String stderr) {}
+  record ExitResult(int exit, String stderr) {}
 
   /// Runs `arguments` with `input` on its standard input.
   ///
   /// @throws IOException if it cannot be started or does not end within `deadline`; it is then
   ///   killed
-  Ending run(List<String> arguments, byte[] input, Duration deadline) throws IOException;
+  ExitResult run(List<String> arguments, byte[] input, Duration deadline) throws IOException;
 }

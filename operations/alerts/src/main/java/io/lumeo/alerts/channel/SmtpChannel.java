@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.Message;
-import io.lumeo.alerts.Words;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertTemplates;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.MessagingException;
 import jakarta.mail.SendFailedException;
@@ -36,7 +36,7 @@ public record SmtpChannel(
     List<String> to,
     Duration timeout,
     int retries)
-    implements Channel {
+    implements NotificationChannel {
 
   /// How the connection is protected.
   public enum Security {
@@ -68,59 +68,59 @@ public record SmtpChannel(
   }
 
   @Override
-  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
-    send(Mail.of(message), context);
+  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
+    send(Email.of(message), context);
   }
 
   /// Sends a mail, such as a report.
   ///
-  /// @throws DeliveryFailure if the server did not take it
-  public void send(Mail mail, ChannelContext context) throws DeliveryFailure {
+  /// @throws DeliveryException if the server did not take it
+  public void send(Email mail, ChannelContext context) throws DeliveryException {
     send(mail, context, new Properties());
   }
 
   /// @param properties further ones of the mail session, such as whom TLS trusts
-  void send(Mail mail, ChannelContext context, Properties properties) throws DeliveryFailure {
+  void send(Email mail, ChannelContext context, Properties properties) throws DeliveryException {
     var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
-      var letter = letter(session(properties), mail, context.clock().instant());
+      var mimeMessage = mimeMessage(session(properties), mail, context.clock().instant());
       if (user.isPresent()) {
-        Transport.send(letter, user.get(), secret.reveal());
+        Transport.send(mimeMessage, user.get(), secret.reveal());
       } else {
-        Transport.send(letter);
+        Transport.send(mimeMessage);
       }
     } catch (MessagingException e) {
-      var why =
+      var reason =
           secret.removeFrom(
               "mail through %s:%d failed: %s".formatted(server, port, e.getMessage()));
       throw e instanceof SendFailedException
-          ? DeliveryFailure.lasting(why + "; check the addresses")
-          : DeliveryFailure.passing(why);
+          ? DeliveryException.permanent(reason + "; check the addresses")
+          : DeliveryException.temporary(reason);
     }
   }
 
-  private MimeMessage letter(Session session, Mail mail, Instant now)
-      throws MessagingException, DeliveryFailure {
+  private MimeMessage mimeMessage(Session session, Email mail, Instant now)
+      throws MessagingException, DeliveryException {
     var sender = address(from);
-    var letter = new Letter(session, mail.id(), sender.getAddress());
-    letter.setFrom(sender);
+    var mimeMessage = new StableIdMessage(session, mail.id(), sender.getAddress());
+    mimeMessage.setFrom(sender);
     for (var receiver : to) {
-      letter.addRecipient(RecipientType.TO, address(receiver));
+      mimeMessage.addRecipient(RecipientType.TO, address(receiver));
     }
-    letter.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
-    letter.setSentDate(Date.from(now));
-    letter.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: no holiday replies
+    mimeMessage.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
+    mimeMessage.setSentDate(Date.from(now));
+    mimeMessage.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: no holiday replies
     var text = new MimeBodyPart();
     text.setText(mail.text(), StandardCharsets.UTF_8.name());
     var html = new MimeBodyPart();
     html.setText(mail.html(), StandardCharsets.UTF_8.name(), "html");
-    letter.setContent(new MimeMultipart("alternative", text, html));
-    return letter;
+    mimeMessage.setContent(new MimeMultipart("alternative", text, html));
+    return mimeMessage;
   }
 
-  private InternetAddress address(String text) throws DeliveryFailure {
+  private InternetAddress address(String text) throws DeliveryException {
     try {
-      if (!Words.oneLine(text).equals(text)) {
+      if (!AlertTemplates.oneLine(text).equals(text)) {
         throw new AddressException("it contains control characters");
       }
       return new InternetAddress(text, true);
@@ -148,10 +148,10 @@ public record SmtpChannel(
   }
 
   /// A MIME message whose `Message-ID` is the same for every delivery attempt.
-  private static final class Letter extends MimeMessage {
+  private static final class StableIdMessage extends MimeMessage {
     private final String id;
 
-    Letter(Session session, String message, String sender) {
+    StableIdMessage(Session session, String message, String sender) {
       super(session);
       this.id = "<%s@%s>".formatted(message.replaceAll("[^\\w.-]", "-"), domain(sender));
     }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.Message;
+import io.lumeo.alerts.AlertMessage;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -24,11 +24,11 @@ public record WebhookChannel(
     SecretSource address,
     Optional<SecretSource> secret,
     Optional<SecretSource> token,
-    WebhookShape template,
+    WebhookFormat template,
     boolean allowPrivate,
     Duration timeout,
     int retries)
-    implements Channel {
+    implements NotificationChannel {
 
   @Override
   public Stream<SecretSource> secrets() {
@@ -36,7 +36,7 @@ public record WebhookChannel(
   }
 
   @Override
-  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
+  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
     var url = context.address(name, address);
     var body = template.body(message, url);
     var headers = context.headers(name, token);
@@ -45,7 +45,7 @@ public record WebhookChannel(
       var seconds = context.clock().instant().getEpochSecond();
       headers.put("Lumeo-Signature", signature(context.read(name, secret.get()), seconds, body));
     }
-    WebhookSender.within(timeout, allowPrivate ? AddressRule.ANY : AddressRule.PUBLIC_ONLY)
+    WebhookSender.withTimeout(timeout, allowPrivate ? AddressFilter.ANY : AddressFilter.PUBLIC_ONLY)
         .post(template.address(url), headers, body);
   }
 

@@ -16,41 +16,41 @@ import org.jspecify.annotations.Nullable;
 
 /// Posts to configured URLs, and classifies failures as temporary or permanent.
 ///
-/// A name is resolved once, and the connection goes to an address that the [AddressRule] allows,
+/// A name is resolved once, and the connection goes to an address that the [AddressFilter] allows,
 /// which defeats DNS rebinding. Redirects and proxies would bypass the check. Thread-safe.
 ///
 /// @param deadline for one request, from the name lookup to the status
 /// @param tls null for the JVM's trust store
 public record WebhookSender(
-    AddressRule rule, Duration deadline, @Nullable SSLContext tls, HttpClient.HostResolver resolver) {
+    AddressFilter rule, Duration deadline, @Nullable SSLContext tls, HttpClient.HostResolver resolver) {
   /// A sender that resolves and trusts as this machine does.
-  public static WebhookSender within(Duration deadline, AddressRule rule) {
+  public static WebhookSender withTimeout(Duration deadline, AddressFilter rule) {
     return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);
   }
 
   /// Posts `body`. Exceptions name only host and port, since the rest of the URL is often a secret.
   ///
-  /// @throws DeliveryFailure unless the answer is a 2xx
-  void post(URI address, Map<String, String> headers, byte[] body) throws DeliveryFailure {
+  /// @throws DeliveryException unless the answer is a 2xx
+  void post(URI address, Map<String, String> headers, byte[] body) throws DeliveryException {
     if (address.getHost() == null
         || address.getPort() > 0xffff
         || !String.valueOf(address.getScheme()).matches("(?i)https?")
         || address.getRawUserInfo() != null) {
-      throw DeliveryFailure.lasting(
+      throw DeliveryException.permanent(
           "the URL must be http://HOST/… or https://HOST/…, without credentials");
     }
     var client = new HttpClient(deadline, 0, tls, this::allowed);
     try {
-      judge(address.getRawAuthority(), client.send("POST", address, headers, body).status());
+      checkStatus(address.getRawAuthority(), client.send("POST", address, headers, body).status());
     } catch (IOException e) {
       throw failure(address, e);
     }
   }
 
-  /// Sends a [Ping] to `address`.
+  /// Sends a [HeartbeatPing] to `address`.
   ///
-  /// @throws DeliveryFailure unless the response has a 2xx status
-  public void ping(URI address, Ping.Kind kind, String detail) throws DeliveryFailure {
+  /// @throws DeliveryException unless the response has a 2xx status
+  public void ping(URI address, HeartbeatPing.Kind kind, String detail) throws DeliveryException {
     var whole = address.getRawPath() == null ? "" : address.getRawPath();
     var path = (whole.endsWith("/") ? whole.substring(0, whole.length() - 1) : whole) + kind.path();
     var query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
@@ -71,40 +71,40 @@ public record WebhookSender(
     return allowed;
   }
 
-  private static void judge(String place, int status) throws DeliveryFailure {
+  private static void checkStatus(String endpoint, int status) throws DeliveryException {
     if (status >= 200 && status < 300) {
       return;
     }
     if (status >= 300 && status < 400) {
-      throw DeliveryFailure.lasting(
+      throw DeliveryException.permanent(
           "%s returned HTTP %d: redirects are not followed; configure the target URL"
-              .formatted(place, status));
+              .formatted(endpoint, status));
     }
-    var answer = "%s returned HTTP %d".formatted(place, status);
-    var passes = status == 408 || status == 425 || status == 429 || status >= 500;
-    throw passes
-        ? DeliveryFailure.passing(answer)
-        : DeliveryFailure.lasting(answer + "; check the address, the template and the key");
+    var message = "%s returned HTTP %d".formatted(endpoint, status);
+    var isTemporary = status == 408 || status == 425 || status == 429 || status >= 500;
+    throw isTemporary
+        ? DeliveryException.temporary(message)
+        : DeliveryException.permanent(message + "; check the address, the template and the key");
   }
 
-  private DeliveryFailure failure(URI address, IOException cause) {
-    var place = address.getRawAuthority();
+  private DeliveryException failure(URI address, IOException cause) {
+    var endpoint = address.getRawAuthority();
     return switch (cause) {
       case ForbiddenAddressException _ ->
-          DeliveryFailure.lasting(
+          DeliveryException.permanent(
               ("%s resolves to the private or local address %s; if this is intended, allow"
                   + " private addresses for this channel")
-                  .formatted(place, cause.getMessage()));
+                  .formatted(endpoint, cause.getMessage()));
       case UnknownHostException _ ->
-          DeliveryFailure.passing(
+          DeliveryException.temporary(
               "cannot resolve host %s".formatted(address.getHost()));
       case SocketTimeoutException _ ->
-          DeliveryFailure.passing(
-              "%s did not respond within %d ms".formatted(place, deadline.toMillis()));
+          DeliveryException.temporary(
+              "%s did not respond within %d ms".formatted(endpoint, deadline.toMillis()));
       case SSLException _ ->
-          DeliveryFailure.passing("TLS with %s failed: %s".formatted(place, cause.getMessage()));
+          DeliveryException.temporary("TLS with %s failed: %s".formatted(endpoint, cause.getMessage()));
       default ->
-          DeliveryFailure.passing("sending to %s failed: %s".formatted(place, cause.getMessage()));
+          DeliveryException.temporary("sending to %s failed: %s".formatted(endpoint, cause.getMessage()));
     };
   }
 

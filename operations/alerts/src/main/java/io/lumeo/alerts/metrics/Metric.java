@@ -11,9 +11,9 @@ public enum Metric {
   SCRAPE_DURATION_SECONDS("host", "Duration of the last poll of the host."),
   INVENTORY_AGE_SECONDS("host", "Age of the host's inventory."),
   SCRAPE_AGE_SECONDS("", "Age of the values on this page, which are collected in the background."),
-  RECORD_BROKEN("", "1 if the audit log fails verification or cannot be written."),
+  AUDIT_LOG_BROKEN("", "1 if the audit log fails verification or cannot be written."),
   UNFINISHED_PLANS("host", "Number of interrupted changes."),
-  TROUBLE("host code object", "A problem found by a health check: 1 if minor, otherwise 2."),
+  PROBLEM("host code object", "A problem found by a health check: 1 if minor, otherwise 2."),
   VG_SIZE_BYTES("host vg", "Size of the volume group."),
   VG_FREE_BYTES("host vg", "Unallocated space in the volume group."),
   VG_MISSING_PVS("host vg", "Number of missing devices in the volume group."),
@@ -156,12 +156,12 @@ public enum Metric {
   }
 
   /// A sample of it.
-  public Observation of(Map<String, String> series, double value) {
-    return Observation.of(id, series, value);
+  public MetricSample of(Map<String, String> series, double value) {
+    return MetricSample.of(id, series, value);
   }
 
   /// A sample of a flag: 1 or 0.
-  public Observation of(Map<String, String> series, boolean isSet) {
+  public MetricSample of(Map<String, String> series, boolean isSet) {
     return of(series, isSet ? 1 : 0);
   }
 }

@@ -51,10 +51,10 @@ public final class MetricsPage {
   /// Creates an empty page.
   public MetricsPage() {}
 
-  private record Poll(List<Observation> observations, Instant at) {}
+  private record Poll(List<MetricSample> observations, Instant at) {}
 
   /// Takes the observations of a new poll.
-  public void update(List<Observation> observations, Instant at) {
+  public void update(List<MetricSample> observations, Instant at) {
     poll = new Poll(List.copyOf(observations), at);
   }
 
@@ -71,11 +71,11 @@ public final class MetricsPage {
 
   /// Streams the page metric by metric: with very many volumes it would not fit the heap.
   ///
-  /// @param told metrics to omit because the caller has already written them
+  /// @param excluded metrics to omit because the caller has already written them
   /// @throws IOException if writing to `out` fails
-  public void write(OutputStream out, Instant now, Set<String> told) throws IOException {
+  public void write(OutputStream out, Instant now, Set<String> excluded) throws IOException {
     var byName = series(now);
-    byName.keySet().removeAll(told);
+    byName.keySet().removeAll(excluded);
     for (var family : Metric.values()) {
       var series =
           byName.get(family.id() + (family.type() == Metric.Type.HISTOGRAM ? "_bucket" : ""));
@@ -87,9 +87,9 @@ public final class MetricsPage {
   }
 
   /// The observations of the last poll, and how old they are, by metric.
-  private Map<String, List<Observation>> series(Instant now) {
+  private Map<String, List<MetricSample>> series(Instant now) {
     var last = poll;
-    var byName = new HashMap<String, List<Observation>>();
+    var byName = new HashMap<String, List<MetricSample>>();
     for (var observation : last.observations()) {
       byName.computeIfAbsent(observation.metric(), name -> new ArrayList<>()).add(observation);
     }
@@ -102,14 +102,14 @@ public final class MetricsPage {
   }
 
   /// The last observation of each series: Prometheus rejects a page with a duplicate.
-  private static List<Observation> distinct(List<Observation> series) {
-    var byLabels = new LinkedHashMap<SortedMap<String, String>, Observation>();
+  private static List<MetricSample> distinct(List<MetricSample> series) {
+    var byLabels = new LinkedHashMap<SortedMap<String, String>, MetricSample>();
     series.forEach(observation -> byLabels.put(observation.labels(), observation));
     return List.copyOf(byLabels.values());
   }
 
   private static MetricSnapshot snapshot(
-      Metric metric, List<Observation> series, Map<String, List<Observation>> byName) {
+      Metric metric, List<MetricSample> series, Map<String, List<MetricSample>> byName) {
     // The writer appends these suffixes itself.
     var about = new MetricMetadata(metric.id().replaceFirst("_(total|info)$", ""), metric.help());
     return switch (metric.type()) {
@@ -127,16 +127,16 @@ public final class MetricsPage {
     };
   }
 
-  private static GaugeDataPointSnapshot gauge(Observation one) {
+  private static GaugeDataPointSnapshot gauge(MetricSample one) {
     return GaugeDataPointSnapshot.builder().labels(labels(one.labels())).value(one.value()).build();
   }
 
-  private static CounterDataPointSnapshot counter(Observation one) {
+  private static CounterDataPointSnapshot counter(MetricSample one) {
     var value = Math.max(0, one.value());
     return CounterDataPointSnapshot.builder().labels(labels(one.labels())).value(value).build();
   }
 
-  private static List<SummaryDataPointSnapshot> summaries(List<Observation> series) {
+  private static List<SummaryDataPointSnapshot> summaries(List<MetricSample> series) {
     var points = new ArrayList<SummaryDataPointSnapshot>();
     for (var one : by(series, QUANTILE).entrySet()) {
       var quantiles = Quantiles.builder();
@@ -148,15 +148,15 @@ public final class MetricsPage {
   }
 
   private static List<HistogramDataPointSnapshot> histograms(
-      List<Observation> buckets, List<Observation> sums) {
+      List<MetricSample> buckets, List<MetricSample> totals) {
     var points = new ArrayList<HistogramDataPointSnapshot>();
     for (var one : by(buckets, BOUND).entrySet()) {
-      var sum =
-          sums.stream()
+      var total =
+          totals.stream()
               .filter(any -> any.labels().equals(one.getKey()))
-              .mapToDouble(Observation::value)
+              .mapToDouble(MetricSample::value)
               .sum();
-      var point = HistogramDataPointSnapshot.builder().labels(labels(one.getKey())).sum(sum);
+      var point = HistogramDataPointSnapshot.builder().labels(labels(one.getKey())).sum(total);
       points.add(point.classicHistogramBuckets(buckets(one.getValue())).build());
     }
     return points;
@@ -179,7 +179,7 @@ public final class MetricsPage {
 
   /// Series by their labels but one, and their values by that one.
   private static Map<SortedMap<String, String>, SortedMap<Double, Double>> by(
-      List<Observation> series, String label) {
+      List<MetricSample> series, String label) {
     var by = new LinkedHashMap<SortedMap<String, String>, SortedMap<Double, Double>>();
     for (var one : series) {
       var rest = new TreeMap<>(one.labels());

@@ -3,10 +3,10 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.Receiver;
-import io.lumeo.alerts.Samples;
-import io.lumeo.alerts.channel.ProgramRunner.Ending;
+import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.RecordingHttpServer;
+import io.lumeo.alerts.AlertFixtures;
+import io.lumeo.alerts.channel.ProgramRunner.ExitResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,25 +20,25 @@ class LocalChannelsTest {
 
   @Test
   void alertmanagerIsToldFromWhenAndUntilWhen() throws Exception {
-    try (var receiver = Receiver.open()) {
+    try (var receiver = RecordingHttpServer.open()) {
       var channel =
           new AlertmanagerChannel(
               "am",
               receiver.at("/prefix/"),
-              Optional.of(Samples.written("t0ken")),
+              Optional.of(AlertFixtures.written("t0ken")),
               Duration.ofSeconds(20),
               0);
       assertThat(channel.name()).isEqualTo("am");
-      assertThat(channel.wantsWhatStands()).isTrue();
+      assertThat(channel.requiresResend()).isTrue();
       channel.deliver(
-          Samples.message(
-              Samples.notice(Notice.Kind.STILL_FIRING, "a"),
-              Samples.notice(Notice.Kind.RESOLVED, "b")),
-          Samples.CONTEXT);
+          AlertFixtures.message(
+              AlertFixtures.notice(AlertNotification.Kind.STILL_FIRING, "a"),
+              AlertFixtures.notice(AlertNotification.Kind.RESOLVED, "b")),
+          AlertFixtures.CONTEXT);
       var request = receiver.only();
       assertThat(request.path()).isEqualTo("/prefix/api/v2/alerts");
       assertThat(request.header("Authorization")).isEqualTo("Bearer t0ken");
-      var json = Samples.json(request.body());
+      var json = AlertFixtures.json(request.body());
       var firing = json.get(0);
       assertThat(firing.at("/labels/alertname").stringValue()).isEqualTo("SnapshotFull");
       assertThat(firing.at("/labels/severity").stringValue()).isEqualTo("critical");
@@ -63,27 +63,27 @@ class LocalChannelsTest {
           assertThat(deadline).hasSeconds(30);
           given.addAll(arguments);
           given.add(new String(input, StandardCharsets.UTF_8));
-          return new Ending(0, "");
+          return new ExitResult(0, "");
         };
-    channel.deliver(Samples.firing("$(reboot)"), Samples.context(programs, () -> Samples.AT));
+    channel.deliver(AlertFixtures.firing("$(reboot)"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
     assertThat(channel.name()).isEqualTo("script");
     assertThat(given.subList(0, 2)).containsExactly("/usr/local/bin/tell", "--ops");
-    assertThat(Samples.json(given.get(2)).at("/alerts/0/labels/lv").stringValue())
+    assertThat(AlertFixtures.json(given.get(2)).at("/alerts/0/labels/lv").stringValue())
         .isEqualTo("$(reboot)");
   }
 
   @Test
   void aProgramThatFailsIsTriedAgainAndItsComplaintIsKeptShort() {
-    assertThatThrownBy(() -> told(new Ending(3, "no\nline".repeat(100))))
-        .isInstanceOf(DeliveryFailure.class)
+    assertThatThrownBy(() -> told(new ExitResult(3, "no\nline".repeat(100))))
+        .isInstanceOf(DeliveryException.class)
         .hasMessageStartingWith("/bin/tell exited with status 3: no?line")
         .satisfies(failure -> assertThat(failure.getMessage()).hasSizeLessThan(260));
     assertThatThrownBy(() -> told(null))
-        .isInstanceOf(DeliveryFailure.class)
+        .isInstanceOf(DeliveryException.class)
         .hasMessage("cannot run /bin/tell: timed out");
   }
 
-  private static void told(Ending ending) throws DeliveryFailure {
+  private static void told(ExitResult ending) throws DeliveryException {
     ProgramRunner programs =
         (arguments, input, deadline) -> {
           if (ending == null) {
@@ -92,11 +92,11 @@ class LocalChannelsTest {
           return ending;
         };
     new CommandChannel("script", List.of("/bin/tell"), Duration.ofSeconds(30))
-        .deliver(Samples.firing("snap"), Samples.context(programs, () -> Samples.AT));
+        .deliver(AlertFixtures.firing("snap"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
   }
 
   @Test
-  void aSecretShowsItselfToNobody() {
+  void secretIsNeverPrinted() {
     var secret = Secret.of("sesame");
     assertThat(secret).hasToString("***");
     assertThat(List.of(secret)).hasToString("[***]");

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
-import io.lumeo.alerts.Certificate;
-import io.lumeo.alerts.Message;
-import io.lumeo.alerts.Samples;
+import io.lumeo.alerts.TestCertificate;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertFixtures;
 import io.lumeo.alerts.channel.SmtpChannel.Security;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.internet.MimeMessage;
@@ -39,7 +39,7 @@ class SmtpChannelTest {
   private static final String PASSWORD = "s3same-0pen";
 
   @TempDir static Path directory;
-  private static Certificate certificate;
+  private static TestCertificate certificate;
 
   private static final List<String> RECEIVERS =
       List.of("ops@example.org", "\"On Call\" <call@example.org>");
@@ -48,9 +48,9 @@ class SmtpChannelTest {
 
   @BeforeAll
   static void certify() throws Exception {
-    certificate = Certificate.in(directory);
+    certificate = TestCertificate.in(directory);
     System.setProperty("greenmail.tls.keystore.file", certificate.file().toString());
-    System.setProperty("greenmail.tls.keystore.password", Certificate.PASSWORD);
+    System.setProperty("greenmail.tls.keystore.password", TestCertificate.PASSWORD);
   }
 
   @AfterAll
@@ -82,7 +82,7 @@ class SmtpChannelTest {
         port,
         security,
         Optional.ofNullable(user),
-        Optional.ofNullable(password).map(Samples::written),
+        Optional.ofNullable(password).map(AlertFixtures::written),
         "Lumeo <lumeo@example.org>",
         to,
         Duration.ofSeconds(20),
@@ -90,15 +90,15 @@ class SmtpChannelTest {
   }
 
   /// Sends, and trusts the certificate of these tests.
-  private static void send(SmtpChannel channel, Message message) throws DeliveryFailure {
+  private static void send(SmtpChannel channel, AlertMessage message) throws DeliveryException {
     var trusting = new Properties();
     trusting.put("mail.smtp.ssl.socketFactory", certificate.context().getSocketFactory());
-    channel.send(Mail.of(message), Samples.CONTEXT, trusting);
+    channel.send(Email.of(message), AlertFixtures.CONTEXT, trusting);
   }
 
   @Test
   void aLetterSaysItInPlainTextAndInHtml() throws Exception {
-    send(start("smtp", Security.NONE, null, null), Samples.firing("snäp<b>"));
+    send(start("smtp", Security.NONE, null, null), AlertFixtures.firing("snäp<b>"));
     var letters = server.getReceivedMessages();
     assertThat(letters).hasSize(2);
     var letter = letters[0];
@@ -107,7 +107,7 @@ class SmtpChannelTest {
     assertThat(letter.getFrom()[0]).hasToString("Lumeo <lumeo@example.org>");
     assertThat(letter.getRecipients(RecipientType.TO)).hasSize(2);
     assertThat(letter.getMessageID()).isEqualTo("<1772366400000-00ff@example.org>");
-    assertThat(letter.getSentDate().toInstant()).isEqualTo(Samples.AT);
+    assertThat(letter.getSentDate().toInstant()).isEqualTo(AlertFixtures.AT);
     assertThat(letter.getHeader("Auto-Submitted")).containsExactly("auto-generated");
     var text = part(letter, 0);
     assertThat(text)
@@ -122,7 +122,7 @@ class SmtpChannelTest {
 
   @Test
   void anEndIsALetterToo() throws Exception {
-    send(start("smtp", Security.NONE, null, null), Samples.resolved("snap"));
+    send(start("smtp", Security.NONE, null, null), AlertFixtures.resolved("snap"));
     var letter = server.getReceivedMessages()[0];
     assertThat(letter.getSubject()).startsWith("[resolved] ");
     assertThat(part(letter, 0)).contains("Resolved at 2026-03-01T12:00:00Z.");
@@ -133,9 +133,9 @@ class SmtpChannelTest {
   void aNameCannotAddAHeader() throws Exception {
     var hostile = "x\r\nBcc: all@example.org\r\n\r\nbody";
     var channel = start("smtp", Security.NONE, null, null);
-    send(channel, Samples.firing(hostile));
+    send(channel, AlertFixtures.firing(hostile));
     channel.send(
-        new Mail("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"), Samples.CONTEXT);
+        new Email("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"), AlertFixtures.CONTEXT);
     for (var letter : server.getReceivedMessages()) {
       assertThat(letter.getHeader("Bcc")).isNull();
       assertThat(letter.getHeader("X")).isNull();
@@ -147,7 +147,7 @@ class SmtpChannelTest {
   @Test
   void aLetterGoesThroughTlsWithAPassword() throws Exception {
     var channel = start("smtps", Security.TLS, "lumeo", PASSWORD);
-    send(channel, Samples.firing("snap"));
+    send(channel, AlertFixtures.firing("snap"));
     assertThat(server.getReceivedMessages()).hasSize(2);
   }
 
@@ -159,7 +159,7 @@ class SmtpChannelTest {
       Thread.ofVirtual().start(heard);
       send(
           channel(script.getLocalPort(), Security.STARTTLS, "lumeo", PASSWORD, RECEIVERS),
-          Samples.firing("snap"));
+          AlertFixtures.firing("snap"));
       assertThat(heard.get())
           .containsSubsequence("STARTTLS", "(secret)", "AUTH", "MAIL", "RCPT", "DATA", "QUIT");
     }
@@ -226,18 +226,18 @@ class SmtpChannelTest {
   @Test
   void aServerWithoutStarttlsGetsNeitherLetterNorPassword() {
     var channel = start("smtp", Security.STARTTLS, "lumeo", PASSWORD);
-    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
-        .isInstanceOf(DeliveryFailure.class)
+    assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining("STARTTLS is required")
         .hasMessageNotContaining(PASSWORD);
     assertThat(server.getReceivedMessages()).isEmpty();
   }
 
   @Test
-  void aWrongPasswordIsNotTold() {
+  void wrongPasswordIsNotLeaked() {
     var channel = start("smtps", Security.TLS, "lumeo", "wr0ng-w0rd");
-    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
-        .isInstanceOf(DeliveryFailure.class)
+    assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining("mail through 127.0.0.1:")
         .hasMessageNotContaining("wr0ng-w0rd");
     assertThat(start("smtp", Security.TLS, "lumeo", PASSWORD).toString())
@@ -248,30 +248,30 @@ class SmtpChannelTest {
   @Test
   void aServerThatIsNotTrustedGetsNothing() {
     var untrusting = start("smtps", Security.TLS, "lumeo", PASSWORD);
-    assertThatThrownBy(() -> untrusting.deliver(Samples.firing("snap"), Samples.CONTEXT))
-        .isInstanceOf(DeliveryFailure.class);
+    assertThatThrownBy(() -> untrusting.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
+        .isInstanceOf(DeliveryException.class);
     assertThat(server.getReceivedMessages()).isEmpty();
   }
 
   @Test
-  void nobodyThereIsTriedAgain() throws IOException {
+  void connectionFailureIsRetried() throws IOException {
     int port;
     try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = closed.getLocalPort();
     }
     var channel = channel(port, Security.NONE, null, null, RECEIVERS);
     assertThat(channel.name()).isEqualTo("mail");
-    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
-        .isInstanceOf(DeliveryFailure.class)
-        .satisfies(failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isFalse());
+    assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
+        .isInstanceOf(DeliveryException.class)
+        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"nobody", "a@b\r\nBcc: c@d", "", "a b@c.d"})
   void whatIsNotAnAddressIsRefused(String address) {
     var channel = channel(25, Security.NONE, null, null, List.of(address));
-    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
-        .isInstanceOf(DeliveryFailure.class)
+    assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining("invalid email address");
   }
 

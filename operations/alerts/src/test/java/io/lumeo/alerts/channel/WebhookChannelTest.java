@@ -3,10 +3,10 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.Message;
-import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.Receiver;
-import io.lumeo.alerts.Samples;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.RecordingHttpServer;
+import io.lumeo.alerts.AlertFixtures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,11 +25,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class WebhookChannelTest {
   private static final String HOSTILE = "a\"}\n<!everyone> @everyone & \\ \u202e";
 
-  private Receiver receiver;
+  private RecordingHttpServer receiver;
 
   @BeforeEach
   void open() throws IOException {
-    receiver = Receiver.open();
+    receiver = RecordingHttpServer.open();
   }
 
   @AfterEach
@@ -37,12 +37,12 @@ class WebhookChannelTest {
     receiver.close();
   }
 
-  private WebhookChannel channel(String path, WebhookShape shape) {
+  private WebhookChannel channel(String path, WebhookFormat shape) {
     return new WebhookChannel(
         "hook",
-        Samples.written(receiver.at(path)),
-        Optional.of(Samples.written("sesame")),
-        Optional.of(Samples.written("t0ken")),
+        AlertFixtures.written(receiver.at(path)),
+        Optional.of(AlertFixtures.written("sesame")),
+        Optional.of(AlertFixtures.written("t0ken")),
         shape,
         true,
         Duration.ofSeconds(10),
@@ -51,19 +51,19 @@ class WebhookChannelTest {
 
   @Test
   void theSignatureIsTheOneThatTheReceiverComputes() throws Exception {
-    channel("/hook?x=1", WebhookShape.GENERIC).deliver(Samples.firing("snap"), Samples.CONTEXT);
+    channel("/hook?x=1", WebhookFormat.GENERIC).deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
     var request = receiver.only();
     assertThat(request.method()).isEqualTo("POST");
     assertThat(request.path()).isEqualTo("/hook?x=1");
     assertThat(request.header("Authorization")).isEqualTo("Bearer t0ken");
     assertThat(request.header("Idempotency-key")).isEqualTo("1772366400000-00ff");
     var signature = request.header("Lumeo-signature");
-    assertThat(signature).startsWith("t=" + Samples.AT.getEpochSecond() + ",v1=");
+    assertThat(signature).startsWith("t=" + AlertFixtures.AT.getEpochSecond() + ",v1=");
     var mac = Mac.getInstance("HmacSHA256");
     mac.init(new SecretKeySpec("sesame".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
     var expected =
         mac.doFinal(
-            (Samples.AT.getEpochSecond() + "." + request.body()).getBytes(StandardCharsets.UTF_8));
+            (AlertFixtures.AT.getEpochSecond() + "." + request.body()).getBytes(StandardCharsets.UTF_8));
     assertThat(signature).endsWith(HexFormat.of().formatHex(expected));
   }
 
@@ -71,26 +71,26 @@ class WebhookChannelTest {
   void withoutAKeyNothingIsSigned() throws Exception {
     new WebhookChannel(
             "hook",
-            Samples.written(receiver.at("/")),
+            AlertFixtures.written(receiver.at("/")),
             Optional.empty(),
             Optional.empty(),
-            WebhookShape.GENERIC,
+            WebhookFormat.GENERIC,
             true,
             Duration.ofSeconds(10),
             0)
-        .deliver(Samples.firing("snap"), Samples.CONTEXT);
+        .deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
     assertThat(receiver.only().headers()).doesNotContainKeys("Lumeo-signature", "Authorization");
   }
 
   @Test
   void ourOwnJsonSaysEverything() throws Exception {
-    channel("/", WebhookShape.GENERIC)
+    channel("/", WebhookFormat.GENERIC)
         .deliver(
-            Samples.message(
-                Samples.notice(Notice.Kind.FIRING, HOSTILE),
-                Samples.notice(Notice.Kind.RESOLVED, "b")),
-            Samples.CONTEXT);
-    var json = Samples.json(receiver.only().body());
+            AlertFixtures.message(
+                AlertFixtures.notice(AlertNotification.Kind.FIRING, HOSTILE),
+                AlertFixtures.notice(AlertNotification.Kind.RESOLVED, "b")),
+            AlertFixtures.CONTEXT);
+    var json = AlertFixtures.json(receiver.only().body());
     assertThat(json.at("/alerts/0/labels/lv").stringValue()).isEqualTo(HOSTILE);
     assertThat(json.at("/alerts/0/status").stringValue()).isEqualTo("firing");
     assertThat(json.at("/alerts/0/severity").stringValue()).isEqualTo("critical");
@@ -102,40 +102,40 @@ class WebhookChannelTest {
 
   @Test
   void ntfyGetsItsTopicFromTheAddress() throws Exception {
-    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.firing("snap"), Samples.CONTEXT);
-    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.resolved("snap"), Samples.CONTEXT);
+    channel("/my-topic", WebhookFormat.NTFY).deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
+    channel("/my-topic", WebhookFormat.NTFY).deliver(AlertFixtures.resolved("snap"), AlertFixtures.CONTEXT);
     assertThat(receiver.requests.getFirst().path()).isEqualTo("/");
-    var json = Samples.json(receiver.requests.getFirst().body());
+    var json = AlertFixtures.json(receiver.requests.getFirst().body());
     assertThat(json.get("topic").stringValue()).isEqualTo("my-topic");
     assertThat(json.get("title").stringValue()).startsWith("[critical] Snapshot vg0/snap on db1");
     assertThat(json.get("priority").intValue()).isEqualTo(5);
-    var end = Samples.json(receiver.requests.getLast().body());
+    var end = AlertFixtures.json(receiver.requests.getLast().body());
     assertThat(end.get("priority").intValue()).isEqualTo(2);
     assertThat(end.get("tags").get(0).stringValue()).isEqualTo("white_check_mark");
   }
 
   @Test
-  void namesCallNobodyInAChat() throws Exception {
-    channel("/", WebhookShape.SLACK).deliver(Samples.firing(HOSTILE), Samples.CONTEXT);
-    channel("/", WebhookShape.DISCORD).deliver(Samples.firing(HOSTILE), Samples.CONTEXT);
-    var slack = Samples.json(receiver.requests.getFirst().body()).get("text").stringValue();
+  void namesCannotMentionChatUsers() throws Exception {
+    channel("/", WebhookFormat.SLACK).deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
+    channel("/", WebhookFormat.DISCORD).deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
+    var slack = AlertFixtures.json(receiver.requests.getFirst().body()).get("text").stringValue();
     assertThat(slack).contains("&lt;!everyone&gt; @everyone &amp;").doesNotContain("<");
-    var discord = Samples.json(receiver.requests.getLast().body());
+    var discord = AlertFixtures.json(receiver.requests.getLast().body());
     assertThat(discord.at("/allowed_mentions/parse").isArray()).isTrue();
     assertThat(discord.at("/allowed_mentions/parse").isEmpty()).isTrue();
   }
 
   @ParameterizedTest
-  @EnumSource(WebhookShape.class)
-  void everyShapeIsJsonHoweverLongAndHostile(WebhookShape shape) throws Exception {
-    var notices = new Notice[100];
+  @EnumSource(WebhookFormat.class)
+  void everyShapeIsJsonHoweverLongAndHostile(WebhookFormat shape) throws Exception {
+    var notices = new AlertNotification[100];
     for (var i = 0; i < notices.length; i++) {
-      notices[i] = Samples.notice(Notice.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
+      notices[i] = AlertFixtures.notice(AlertNotification.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
     }
-    channel("/t", shape).deliver(Samples.message(notices), Samples.CONTEXT);
-    var json = Samples.json(receiver.only().body());
+    channel("/t", shape).deliver(AlertFixtures.message(notices), AlertFixtures.CONTEXT);
+    var json = AlertFixtures.json(receiver.only().body());
     assertThat(json.isObject()).isTrue();
-    if (shape == WebhookShape.DISCORD) {
+    if (shape == WebhookFormat.DISCORD) {
       assertThat(json.get("content").stringValue()).hasSizeLessThan(2000).endsWith("…");
     }
   }
@@ -152,29 +152,29 @@ class WebhookChannelTest {
   void theAnswerDecidesWhetherItIsTriedAgain(int status, Boolean permanent, String reason)
       throws Exception {
     receiver.status = status;
-    var channel = channel("/secret-part", WebhookShape.GENERIC);
+    var channel = channel("/secret-part", WebhookFormat.GENERIC);
     if (permanent == null) {
-      channel.deliver(Samples.firing("snap"), Samples.CONTEXT);
+      channel.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
       return;
     }
-    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap"), Samples.CONTEXT))
-        .isInstanceOf(DeliveryFailure.class)
+    assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining(reason)
         .hasMessageContaining("127.0.0.1:" + receiver.port())
         .hasMessageNotContaining("secret-part")
         .hasMessageNotContaining("sesame")
         .satisfies(
-            failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isEqualTo(permanent));
+            failure -> assertThat(((DeliveryException) failure).isPermanent()).isEqualTo(permanent));
     assertThat(receiver.requests).hasSize(1);
   }
 
   @Test
   void aMessageIsTheSameAfterItWasKept() {
     var message =
-        Samples.message(
-            Samples.notice(Notice.Kind.STILL_FIRING, HOSTILE),
-            Samples.notice(Notice.Kind.RESOLVED, "b"));
-    var kept = Samples.stored(message, Message.class);
+        AlertFixtures.message(
+            AlertFixtures.notice(AlertNotification.Kind.STILL_FIRING, HOSTILE),
+            AlertFixtures.notice(AlertNotification.Kind.RESOLVED, "b"));
+    var kept = AlertFixtures.stored(message, AlertMessage.class);
     assertThat(kept.subject()).isEqualTo(message.subject());
     assertThat(kept.text()).isEqualTo(message.text());
     assertThat(kept.notices().stream().map(notice -> notice.alert().fingerprint()))

@@ -3,8 +3,8 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.Certificate;
-import io.lumeo.alerts.Receiver;
+import io.lumeo.alerts.TestCertificate;
+import io.lumeo.alerts.RecordingHttpServer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -66,22 +66,22 @@ class WebhookSenderTest {
     "2606:4700::1111, true"
   })
   void onlyThePublicInternetIsPublic(String address, boolean allowed) throws IOException {
-    assertThat(AddressRule.PUBLIC_ONLY.allows(InetAddress.getByName(address))).isEqualTo(allowed);
+    assertThat(AddressFilter.PUBLIC_ONLY.allows(InetAddress.getByName(address))).isEqualTo(allowed);
   }
 
   @Test
   void anywhereIsNotEverywhere() throws IOException {
-    assertThat(AddressRule.ANY.allows(InetAddress.getLoopbackAddress())).isTrue();
-    assertThat(AddressRule.ANY.allows(InetAddress.getByName("0.0.0.0"))).isFalse();
-    assertThat(AddressRule.ANY.allows(InetAddress.getByName("224.0.0.1"))).isFalse();
+    assertThat(AddressFilter.ANY.allows(InetAddress.getLoopbackAddress())).isTrue();
+    assertThat(AddressFilter.ANY.allows(InetAddress.getByName("0.0.0.0"))).isFalse();
+    assertThat(AddressFilter.ANY.allows(InetAddress.getByName("224.0.0.1"))).isFalse();
   }
 
   @Test
   void aPrivateAddressIsRefusedBeforeAnythingIsSent() throws IOException {
-    try (var receiver = Receiver.open()) {
-      var sender = WebhookSender.within(SOON, AddressRule.PUBLIC_ONLY);
+    try (var receiver = RecordingHttpServer.open()) {
+      var sender = WebhookSender.withTimeout(SOON, AddressFilter.PUBLIC_ONLY);
       assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
-          .isInstanceOf(DeliveryFailure.class)
+          .isInstanceOf(DeliveryException.class)
           .hasMessageContaining("resolves to the private or local address 127.0.0.1; if this is intended,"
               + " allow private");
       assertThat(receiver.requests).isEmpty();
@@ -110,11 +110,11 @@ class WebhookSenderTest {
         "127.0.0.1%2f@8.8.8.8"
       })
   void noSpellingLeadsToThisMachine(String host) throws IOException {
-    try (var receiver = Receiver.open()) {
-      var sender = WebhookSender.within(SOON, AddressRule.PUBLIC_ONLY);
+    try (var receiver = RecordingHttpServer.open()) {
+      var sender = WebhookSender.withTimeout(SOON, AddressFilter.PUBLIC_ONLY);
       var address = URI.create("http://%s:%d/x".formatted(host, receiver.port()));
       assertThatThrownBy(() -> sender.post(address, Map.of(), BODY))
-          .isInstanceOf(DeliveryFailure.class);
+          .isInstanceOf(DeliveryException.class);
       assertThat(receiver.requests).isEmpty();
     }
   }
@@ -122,11 +122,11 @@ class WebhookSenderTest {
   /// A name that answers with a harmless address first and with a private one later is asked once.
   @Test
   void theAddressThatWasCheckedIsTheOneThatIsConnectedTo() throws Exception {
-    try (var receiver = Receiver.open()) {
+    try (var receiver = RecordingHttpServer.open()) {
       var asked = new AtomicInteger();
       var sender =
           new WebhookSender(
-              AddressRule.ANY,
+              AddressFilter.ANY,
               SOON,
               null,
               host -> {
@@ -149,7 +149,7 @@ class WebhookSenderTest {
   void addressesThatAreNotAllowedAreSkipped() throws Exception {
     var sender =
         new WebhookSender(
-            AddressRule.PUBLIC_ONLY,
+            AddressFilter.PUBLIC_ONLY,
             SOON,
             null,
             host ->
@@ -170,9 +170,9 @@ class WebhookSenderTest {
         "https://u:p@h/"
       })
   void whatIsNotAnAddressForAWebhookIsRefused(String address) {
-    var sender = WebhookSender.within(SOON, AddressRule.ANY);
+    var sender = WebhookSender.withTimeout(SOON, AddressFilter.ANY);
     assertThatThrownBy(() -> sender.post(URI.create(address), Map.of(), BODY))
-        .isInstanceOf(DeliveryFailure.class)
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining("must be http://HOST/");
   }
 
@@ -180,7 +180,7 @@ class WebhookSenderTest {
   void aNameThatIsNotFoundIsTriedAgain() {
     var sender =
         new WebhookSender(
-            AddressRule.ANY,
+            AddressFilter.ANY,
             SOON,
             null,
             host -> {
@@ -188,7 +188,7 @@ class WebhookSenderTest {
             });
     assertThatThrownBy(() -> sender.post(URI.create("http://nowhere.example/"), Map.of(), BODY))
         .hasMessageContaining("cannot resolve host nowhere.example")
-        .satisfies(failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isFalse());
+        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test
@@ -201,12 +201,12 @@ class WebhookSenderTest {
             }
           });
       Thread.ofVirtual().start(hungUp);
-      var sender = WebhookSender.within(Duration.ofMillis(300), AddressRule.ANY);
+      var sender = WebhookSender.withTimeout(Duration.ofMillis(300), AddressFilter.ANY);
 
       // On a busy machine the deadline may pass before there is a connection.
       for (int i = 0; i < 100 && !hungUp.isDone(); i++) {
         assertThatThrownBy(() -> sender.post(at(silent), Map.of(), BODY))
-            .isInstanceOf(DeliveryFailure.class)
+            .isInstanceOf(DeliveryException.class)
             .hasMessageContaining("did not respond within 300 ms");
       }
       assertThat(hungUp).as("the sender has hung up").isDone();
@@ -218,10 +218,10 @@ class WebhookSenderTest {
   void whatWaitedTooLongForANameIsNotSentLater() throws Exception {
     var answers = new CountDownLatch(1);
     var asker = new CompletableFuture<Thread>();
-    try (var receiver = Receiver.open()) {
+    try (var receiver = RecordingHttpServer.open()) {
       var sender =
           new WebhookSender(
-              AddressRule.ANY,
+              AddressFilter.ANY,
               Duration.ofMillis(100),
               null,
               host -> {
@@ -259,13 +259,13 @@ class WebhookSenderTest {
   @ValueSource(strings = {"", "garbage", "garbage\n", "HTTP/1.1 abc no\r\n", "SSH-2.0-x\r\n"})
   void anAnswerThatIsNotHttpIsAFailure(String answer) throws Exception {
     assertThatThrownBy(() -> postAnswered(answer))
-        .isInstanceOf(DeliveryFailure.class)
+        .isInstanceOf(DeliveryException.class)
         .hasMessageContaining("the response is not HTTP");
   }
 
   @Test
   void anAnswerWithoutAnEndIsAFailure() {
-    assertThatThrownBy(() -> postAnswered("x".repeat(100_000))).isInstanceOf(DeliveryFailure.class);
+    assertThatThrownBy(() -> postAnswered("x".repeat(100_000))).isInstanceOf(DeliveryException.class);
   }
 
   private static void postAnswered(String answer) throws Exception {
@@ -282,7 +282,7 @@ class WebhookSenderTest {
                 }
               });
       try {
-        WebhookSender.within(SOON, AddressRule.ANY).post(at(server), Map.of(), BODY);
+        WebhookSender.withTimeout(SOON, AddressFilter.ANY).post(at(server), Map.of(), BODY);
       } finally {
         thread.join();
       }
@@ -297,29 +297,29 @@ class WebhookSenderTest {
   }
 
   @Test
-  void nobodyThereIsTriedAgain() throws Exception {
+  void connectionFailureIsRetried() throws Exception {
     URI address;
     try (var closed = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       address = at(closed);
     }
     assertThatThrownBy(
-            () -> WebhookSender.within(SOON, AddressRule.ANY).post(address, Map.of(), BODY))
+            () -> WebhookSender.withTimeout(SOON, AddressFilter.ANY).post(address, Map.of(), BODY))
         .hasMessageContaining("refused")
-        .satisfies(failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isFalse());
+        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test
   void aHeaderCannotBecomeTwo() {
     assertThatThrownBy(() ->
-            WebhookSender.within(SOON, AddressRule.ANY)
+            WebhookSender.withTimeout(SOON, AddressFilter.ANY)
                 .post(URI.create("http://127.0.0.1:1/"), Map.of("A", "b\r\nC: d"), BODY))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("the value of header A is not one line");
   }
 
   @Test
-  void tlsProvesTheName(@TempDir Path directory) throws Exception {
-    var context = Certificate.in(directory).context();
+  void tlsVerifiesHostName(@TempDir Path directory) throws Exception {
+    var context = TestCertificate.in(directory).context();
     try (var server =
         context
             .getServerSocketFactory()
@@ -338,7 +338,7 @@ class WebhookSenderTest {
                 }
               });
       var loopback = new InetAddress[] {InetAddress.getLoopbackAddress()};
-      var sender = new WebhookSender(AddressRule.ANY, SOON, context, host -> loopback);
+      var sender = new WebhookSender(AddressFilter.ANY, SOON, context, host -> loopback);
       var port = server.getLocalPort();
       sender.post(URI.create("https://hook.example:" + port), Map.of(), BODY);
       assertThatThrownBy(

@@ -2,8 +2,8 @@ package io.lumeo.alerts.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.Inventories;
-import io.lumeo.alerts.Samples;
+import io.lumeo.alerts.InventoryFixtures;
+import io.lumeo.alerts.AlertFixtures;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 
 class MetricsPageTest {
   private static final Path DOCUMENT = Path.of("docs/reference/metrics.md");
-  private static final Instant NOW = Inventories.TAKEN.plusSeconds(30);
+  private static final Instant NOW = InventoryFixtures.TAKEN.plusSeconds(30);
 
   /// The document is the promise: a name that is changed or taken away changes it visibly.
   @Test
@@ -179,9 +179,9 @@ class MetricsPageTest {
     var text =
         page(
             List.of(
-                Observation.of("secret_metric", Map.of(), 1),
-                Observation.of("lumeo_host_up", Map.of("host", "a"), 0),
-                Observation.of("lumeo_host_up", Map.of("host", "a"), 1)));
+                MetricSample.of("secret_metric", Map.of(), 1),
+                MetricSample.of("lumeo_host_up", Map.of("host", "a"), 0),
+                MetricSample.of("lumeo_host_up", Map.of("host", "a"), 1)));
     assertThat(text).doesNotContain("secret_metric");
     assertThat(text.lines().filter(line -> line.startsWith("lumeo_host_up")))
         .containsExactly("lumeo_host_up{host=\"a\"} 1.0");
@@ -190,7 +190,7 @@ class MetricsPageTest {
   @Test
   void hostileNamesStayInTheirQuotes() {
     var text =
-        page(List.of(Observation.of("lumeo_host_up", Map.of("host", "a\"} 1\nevil 2\n\\"), 1)));
+        page(List.of(MetricSample.of("lumeo_host_up", Map.of("host", "a\"} 1\nevil 2\n\\"), 1)));
     assertThat(text.lines().filter(line -> line.startsWith("evil"))).isEmpty();
     assertThat(text).contains("host=\"a\\\"} 1\\nevil 2\\n\\\\\"");
   }
@@ -202,7 +202,7 @@ class MetricsPageTest {
     var uids = new ArrayList<String>();
     for (var board : List.of("fleet", "pool", "policy")) {
       var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
-      var json = Samples.json(Files.readString(file));
+      var json = AlertFixtures.json(Files.readString(file));
       uids.add(json.get("uid").stringValue());
       assertThat(json.at("/templating/list/0/type").stringValue()).isEqualTo("datasource");
       assertThat(json.get("panels").size()).isGreaterThanOrEqualTo(5);
@@ -234,7 +234,7 @@ class MetricsPageTest {
   void theDashboardsAreInOrder() throws IOException {
     for (var board : List.of("fleet", "pool", "policy")) {
       var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
-      var json = Samples.json(Files.readString(file));
+      var json = AlertFixtures.json(Files.readString(file));
       var variables = new HashSet<String>();
       json.at("/templating/list").forEach(one -> variables.add(one.get("name").stringValue()));
       var ids = new HashSet<Integer>();
@@ -250,8 +250,8 @@ class MetricsPageTest {
         for (var target : panel.get("targets")) {
           var expression = target.get("expr").stringValue();
           var legend = target.get("legendFormat").stringValue();
-          assertThat(variables).as(title).containsAll(words("\\$\\{?(\\w+)", expression));
-          assertThat(labels(expression)).as(title).containsAll(words("\\{\\{(\\w+)}}", legend));
+          assertThat(variables).as(title).containsAll(tokens("\\$\\{?(\\w+)", expression));
+          assertThat(labels(expression)).as(title).containsAll(tokens("\\{\\{(\\w+)}}", legend));
         }
       }
     }
@@ -267,7 +267,7 @@ class MetricsPageTest {
     return cells;
   }
 
-  private static Set<String> words(String pattern, String text) {
+  private static Set<String> tokens(String pattern, String text) {
     return Pattern.compile(pattern)
         .matcher(text)
         .results()
@@ -286,21 +286,21 @@ class MetricsPageTest {
     return labels;
   }
 
-  private static String page(List<Observation> observations) {
+  private static String page(List<MetricSample> observations) {
     var page = new MetricsPage();
-    page.update(observations, Inventories.TAKEN);
+    page.update(observations, InventoryFixtures.TAKEN);
     return new String(page.text(NOW), StandardCharsets.UTF_8);
   }
 
   /// One observation of every kind there is.
-  static List<Observation> everything() {
-    var all = new ArrayList<>(Observations.of(Inventories.db1(), List.of(), NOW));
+  static List<MetricSample> everything() {
+    var all = new ArrayList<>(StorageMetrics.of(InventoryFixtures.db1(), List.of(), NOW));
     var policy = Map.of("host", "db1", "policy", "nightly", "result", "success");
-    all.add(Observation.of("lumeo_policy_runs_total", policy, 7));
+    all.add(MetricSample.of("lumeo_policy_runs_total", policy, 7));
     for (var quantile :
         Map.of("0.1", 3600.0, "0.5", 7200.0, "0.9", Double.POSITIVE_INFINITY).entrySet()) {
       all.add(
-          Observation.of(
+          MetricSample.of(
               "lumeo_thin_pool_time_to_full_seconds",
               Map.of(
                   "host",
@@ -318,13 +318,13 @@ class MetricsPageTest {
     var extend = Map.of("op", "extend");
     for (var bucket : Map.of("1", 3, "10", 5, "+Inf", 6).entrySet()) {
       all.add(
-          Observation.of(
+          MetricSample.of(
               "lumeo_operation_duration_seconds_bucket",
               Map.of("op", "extend", "le", bucket.getKey()),
               bucket.getValue()));
     }
-    all.add(Observation.of("lumeo_operation_duration_seconds_sum", extend, 42));
-    all.add(Observation.of("lumeo_build_info", Map.of("version", "1.2"), 1));
+    all.add(MetricSample.of("lumeo_operation_duration_seconds_sum", extend, 42));
+    all.add(MetricSample.of("lumeo_build_info", Map.of("version", "1.2"), 1));
     return all;
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -9,21 +9,21 @@ import java.util.Optional;
 /// The settings of the audit log.
 public record AuditSettings(
     Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {
-  public static final Section<AuditSettings> SECTION =
-      Section.of(AuditSettings.class, "audit", "Audit log settings")
-          .defaulting("file", Scalars.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
+  public static final ConfigSection<AuditSettings> SECTION =
+      ConfigSection.of(AuditSettings.class, "audit", "Audit log settings")
+          .withDefault("file", ConfigTypes.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
           .optional(
               "anchor",
-              Scalars.PATH,
+              ConfigTypes.PATH,
               "a second file that receives the latest record's hash, ideally on other storage")
-          .defaulting(
+          .withDefault(
               "rotateAt",
-              Scalars.SIZE.where(bytes -> bytes >= 1 << 20, "must be at least 1MiB"),
+              ConfigTypes.SIZE.where(bytes -> bytes >= 1 << 20, "must be at least 1MiB"),
               "64MiB",
               "the size at which the log is rotated")
-          .defaulting(
+          .withDefault(
               "indexed",
-              Scalars.duration("1d", "3650d"),
+              ConfigTypes.duration("1d", "3650d"),
               "400d",
               "how long records stay indexed; older records are searched in the files");
 }

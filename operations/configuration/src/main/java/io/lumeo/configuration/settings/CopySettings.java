@@ -1,10 +1,10 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalar;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -27,21 +27,21 @@ public record CopySettings(
     Optional<String> pool,
     RetentionPolicy retention,
     Optional<VerificationSettings> verification,
-    Optional<TimetableSettings> comparison,
+    Optional<ScheduleSettings> comparison,
     Duration maximumAge) {
   private static final String ON = ".on.";
-  private static final int LONGEST_ID = 63;
-  private static final Scalar<String> THIN_POOL =
-      Scalar.matching(
+  private static final int MAX_ID_LENGTH = 63;
+  private static final ConfigScalarType<String> THIN_POOL =
+      ConfigScalarType.matching(
           "a thin pool, such as vg0/thin",
           "^[A-Za-z0-9+_.][A-Za-z0-9+_.-]*(/[A-Za-z0-9+_.][A-Za-z0-9+_.-]*)?$");
 
   /// Yields the unbound values, because the id and the checks depend on the policy.
-  static final Section<Values> SECTION =
-      new Section<>("copies", "Replication or backup of a policy's snapshots to another host", values -> values)
+  static final ConfigSection<ConfigValues> SECTION =
+      new ConfigSection<>("copies", "Replication or backup of a policy's snapshots to another host", values -> values)
           .required(
               "to",
-              Scalars.reference(Reading.Names.HOST),
+              ConfigTypes.reference(ConfigParseContext.Namespace.HOST),
               "the name of the destination host")
           .optional(
               "pool",
@@ -49,8 +49,8 @@ public record CopySettings(
               "the destination thin pool; required only if the host has several")
           .section(
               "retention",
-              RetentionKeys.SECTION,
-              RetentionKeys.DEFAULTS,
+              RetentionConfigSection.SECTION,
+              RetentionConfigSection.DEFAULTS,
               "the retention rules")
           .optional(
               "verification",
@@ -58,11 +58,11 @@ public record CopySettings(
               "scheduled checks that snapshots are readable")
           .optional(
               "comparison",
-              TimetableSettings.SECTION,
+              ScheduleSettings.SECTION,
               "the schedule of full data comparisons with the source snapshots")
-          .defaulting(
+          .withDefault(
               "maximumAge",
-              Scalars.duration("10m", "3650d"),
+              ConfigTypes.duration("10m", "3650d"),
               "2d",
               "the age of the newest copy that triggers an alert");
 
@@ -76,57 +76,57 @@ public record CopySettings(
   }
 
   /// The copies of a valid policy.
-  static List<CopySettings> of(Values policy) {
-    return policy.list("copies", Values.class).stream().map(copies -> of(policy, copies)).toList();
+  static List<CopySettings> of(ConfigValues policy) {
+    return policy.list("copies", ConfigValues.class).stream().map(copies -> of(policy, copies)).toList();
   }
 
-  private static CopySettings of(Values policy, Values copies) {
+  private static CopySettings of(ConfigValues policy, ConfigValues copies) {
     var to = copies.get("to", String.class);
     var id = id(policy.get("id", String.class), to);
     return new CopySettings(
         id,
         to,
         copies.find("pool", String.class),
-        RetentionKeys.of(
-            copies.get("retention", Values.class), id, policy.get("zone", ZoneId.class)),
+        RetentionConfigSection.of(
+            copies.get("retention", ConfigValues.class), id, policy.get("zone", ZoneId.class)),
         copies.find("verification", VerificationSettings.class),
-        copies.find("comparison", TimetableSettings.class),
+        copies.find("comparison", ScheduleSettings.class),
         copies.get("maximumAge", Duration.class));
   }
 
   /// Checks the copies of a policy.
-  static void check(Values policy) {
+  static void check(ConfigValues policy) {
     var hosts = new HashSet<String>();
-    var volumes = policy.list("volumes", Selector.class);
-    for (var copies : policy.list("copies", Values.class)) {
+    var volumes = policy.list("volumes", VolumeSelector.class);
+    for (var copies : policy.list("copies", ConfigValues.class)) {
       var to = copies.get("to", String.class);
       policy.find("id", String.class).ifPresent(id -> checkId(copies, to, id(id, to), hosts));
-      policy.reading().defer(() -> checkElsewhere(copies, to, volumes));
+      policy.context().defer(() -> checkDestination(copies, to, volumes));
     }
   }
 
-  private static void checkId(Values copies, String to, String id, Set<String> hostsSoFar) {
+  private static void checkId(ConfigValues copies, String to, String id, Set<String> hostsSoFar) {
     if (!hostsSoFar.add(to)) {
-      copies.mistake("duplicate destination '%s'".formatted(to));
-    } else if (id.length() > LONGEST_ID) {
-      copies.mistake(
+      copies.addError("duplicate destination '%s'".formatted(to));
+    } else if (id.length() > MAX_ID_LENGTH) {
+      copies.addError(
           "the derived policy id '%s' is longer than %d characters; use a shorter host name"
-              .formatted(id, LONGEST_ID));
+              .formatted(id, MAX_ID_LENGTH));
     } else {
-      copies.declare(Reading.Names.POLICY, id);
+      copies.declare(ConfigParseContext.Namespace.POLICY, id);
     }
   }
 
   /// Refuses a selector that can only mean volumes in the pool that is to hold the copies.
-  private static void checkElsewhere(Values copies, String to, List<Selector> volumes) {
-    var hosts = copies.reading().declared(Reading.Names.HOST);
+  private static void checkDestination(ConfigValues copies, String to, List<VolumeSelector> volumes) {
+    var hosts = copies.context().declared(ConfigParseContext.Namespace.HOST);
     var pool = copies.find("pool", String.class);
-    Predicate<Selector> isOnlyThere =
+    Predicate<VolumeSelector> isInDestination =
         selector ->
             hosts.stream().filter(selector.host()::matches).allMatch(to::equals)
                 && pool.map(name -> isNameOf(selector.pool().text(), name)).orElse(true);
-    if (hosts.contains(to) && volumes.stream().anyMatch(isOnlyThere)) {
-      copies.mistake(
+    if (hosts.contains(to) && volumes.stream().anyMatch(isInDestination)) {
+      copies.addError(
           "the destination pool also holds the policy's volumes, so one failure would"
               + " destroy both; choose another pool");
     }

@@ -1,9 +1,9 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.configuration.syntax.Scalar;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.configuration.syntax.WrongValue;
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.state.PostgresAddress;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +13,8 @@ import java.util.Optional;
 ///
 /// @param password without one it is that of `PGPASSFILE` or `~/.pgpass`, if the server wants any
 public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> password) {
-  public static final Scalar<PostgresAddress> ADDRESS =
-      Scalar.text(
+  public static final ConfigScalarType<PostgresAddress> ADDRESS =
+      ConfigScalarType.text(
               "a URL such as postgresql://lumeo@db.example.com/lumeo",
               Map.of(
                   "pattern",
@@ -24,12 +24,12 @@ public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> p
           .asConfidential(); // may contain a password
 
   /// Its keys are at the top level of the file.
-  public static Optional<DatabaseSettings> of(Values top) {
+  public static Optional<DatabaseSettings> of(ConfigValues top) {
     return top.find("database", PostgresAddress.class)
         .map(address -> new DatabaseSettings(address, top.secret("databasePassword")));
   }
 
-  public static void check(Values top) {
+  public static void check(ConfigValues top) {
     if (!top.has("database")) {
       top.forbid(
           List.of("databasePassword", "databasePasswordFile"),
@@ -37,11 +37,11 @@ public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> p
     }
   }
 
-  private static PostgresAddress parse(String text) throws WrongValue {
+  private static PostgresAddress parse(String text) throws InvalidConfigValueException {
     try {
       return PostgresAddress.parse(text);
     } catch (IllegalArgumentException e) {
-      throw new WrongValue(String.valueOf(e.getMessage()));
+      throw new InvalidConfigValueException(String.valueOf(e.getMessage()));
     }
   }
 }

@@ -14,7 +14,7 @@ public record Glob(String text) {
       if (at < text.length() && text.charAt(at) == '*') {
         star = at++;
         retry = read;
-      } else if (at < text.length() && isOne(text.charAt(at), name.charAt(read))) {
+      } else if (at < text.length() && matchesChar(text.charAt(at), name.charAt(read))) {
         at++;
         read++;
       } else if (star >= 0) { // the last star takes one character more
@@ -33,18 +33,18 @@ public record Glob(String text) {
   /// Matches a path such as `vg0/thin`, or the bare name of a Lumeo pool. A pattern without a slash
   /// matches the last part only.
   public boolean matchesPath(String path) {
-    return matches(hasSlash() ? path : ownName(path));
+    return matches(hasSlash() ? path : lastComponent(path));
   }
 
   boolean hasSlash() {
     return text.indexOf('/') >= 0;
   }
 
-  private static String ownName(String path) {
+  private static String lastComponent(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
-  private static boolean isOne(char pattern, char c) {
+  private static boolean matchesChar(char pattern, char c) {
     return pattern == '?' || pattern == c;
   }
 

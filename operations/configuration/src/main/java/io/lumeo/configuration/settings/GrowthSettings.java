@@ -1,11 +1,11 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalar;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.policies.Amount;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthRule.Mode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,88 +23,88 @@ public record GrowthSettings(
     Target target,
     Mode mode,
     int thresholdPercent,
-    Amount step,
+    SizeOrPercent step,
     Optional<Long> maximumBytes,
     Duration coolDown,
-    Amount reserve,
+    SizeOrPercent reserve,
     Duration leadTime,
     List<String> spareDevices,
-    Optional<Metadata> metadata) {
-  private static final Scalar<Amount> STEP =
-      Scalars.AMOUNT.where(step -> step.of(100) > 0, "must be greater than 0");
+    Optional<MetadataGrowth> metadata) {
+  private static final ConfigScalarType<SizeOrPercent> STEP =
+      ConfigTypes.AMOUNT.where(step -> step.toBytes(100) > 0, "must be greater than 0");
 
-  private static final Section<Metadata> METADATA =
-      Section.of(
-              Metadata.class,
+  private static final ConfigSection<MetadataGrowth> METADATA =
+      ConfigSection.of(
+              MetadataGrowth.class,
               "metadataGrowth",
               "Auto-extend settings for pool metadata and its spare")
-          .defaulting("threshold", Scalars.share(1, 99), "70%", "the usage that triggers an extension")
-          .defaulting("step", STEP, "25%", "the increment")
-          .optional("maximum", Scalars.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
-          .checked(GrowthSettings::checkMaximum);
+          .withDefault("threshold", ConfigTypes.percentage(1, 99), "70%", "the usage that triggers an extension")
+          .withDefault("step", STEP, "25%", "the increment")
+          .optional("maximum", ConfigTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
+          .withCheck(GrowthSettings::checkMaximum);
 
-  public static final Section<GrowthSettings> SECTION =
-      Section.of(GrowthSettings.class, "growth", "An auto-extend rule")
+  public static final ConfigSection<GrowthSettings> SECTION =
+      ConfigSection.of(GrowthSettings.class, "growth", "An auto-extend rule")
           .required(
-              "name", Scalars.naming(Reading.Names.GROWTH, Scalars.NAME), "the rule name, used in messages")
-          .defaulting("host", Scalars.HOSTS, "'*'", "host name or pattern")
+              "name", ConfigTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigTypes.NAME), "the rule name, used in messages")
+          .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
           .optional(
               "pool",
-              Scalars.PATH_GLOB,
+              ConfigTypes.PATH_GLOB,
               "the pools to extend: vg0/thin, thin (in any volume group), or a Lumeo pool's name")
           .optional(
               "volume",
-              Scalars.PATH_GLOB,
+              ConfigTypes.PATH_GLOB,
               "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store", Scalars.PATH_GLOB, "the classic snapshots whose stores to extend: vg0/home-snap*")
-          .defaulting(
+              "store", ConfigTypes.PATH_GLOB, "the classic snapshots whose stores to extend: vg0/home-snap*")
+          .withDefault(
               "fileSystem",
-              Scalars.oneOf(FileSystem.class),
+              ConfigTypes.oneOf(FileSystemAction.class),
               "grow",
               "whether to grow the file system with the volume")
           .optional(
               "mountPoint",
-              Scalars.PATH,
+              ConfigTypes.PATH,
               "apply the rule only if the file system is mounted here")
-          .defaulting(
+          .withDefault(
               "mode",
-              Scalars.oneOf(Mode.class),
+              ConfigTypes.oneOf(Mode.class),
               "managed",
               "managed: Lumeo extends; delegate: LVM extends, using this threshold and step")
           .optional(
               "threshold",
-              Scalars.share(1, 99),
+              ConfigTypes.percentage(1, 99),
               "the usage that triggers an extension (default: 80%; 70% for snapshot stores)")
-          .defaulting("step", STEP, "20%", "the increment, as a size or a percentage of the current size")
-          .optional("maximum", Scalars.SIZE, "the maximum size")
-          .defaulting(
+          .withDefault("step", STEP, "20%", "the increment, as a size or a percentage of the current size")
+          .optional("maximum", ConfigTypes.SIZE, "the maximum size")
+          .withDefault(
               "coolDown",
-              Scalars.DURATION,
+              ConfigTypes.DURATION,
               "10m",
               "the minimum time between extensions, unless space would run out first")
-          .defaulting(
+          .withDefault(
               "reserve",
-              Scalars.AMOUNT,
+              ConfigTypes.AMOUNT,
               "5%",
               "the space to always leave free in the volume group")
-          .defaulting(
+          .withDefault(
               "leadTime",
-              Scalars.DURATION,
+              ConfigTypes.DURATION,
               "1h",
               "extend below the threshold if space is forecast to run out within this time")
           .list(
               "spareDevices",
-              Scalars.PATH.map(Path::toString),
+              ConfigTypes.PATH.map(Path::toString),
               "devices that may be added to the volume group when it is out of space")
           .optional("metadata", METADATA, "auto-extend settings for pool metadata and its spare")
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)
-          .checked(GrowthClaim::check)
-          .checked(GrowthSettings::checkTarget)
-          .checked(GrowthSettings::checkDelegated)
-          .checked(GrowthSettings::checkMaximum);
+          .withCheck(GrowthRuleScope::check)
+          .withCheck(GrowthSettings::checkTarget)
+          .withCheck(GrowthSettings::checkDelegated)
+          .withCheck(GrowthSettings::checkMaximum);
 
   /// The objects that a rule extends.
   public sealed interface Target {
@@ -112,70 +112,70 @@ public record GrowthSettings(
   }
 
   /// Pools: `group/pool` of LVM, or the name of a pool of Lumeo's.
-  public record Pools(Glob glob) implements Target {}
+  public record PoolTarget(Glob glob) implements Target {}
 
   /// Volumes.
   ///
   /// @param mountPoint where the file system must be mounted for the rule to hold; empty for
   ///   anywhere
-  public record Volumes(Glob glob, FileSystem fileSystem, Optional<Path> mountPoint)
+  public record VolumeTarget(Glob glob, FileSystemAction fileSystem, Optional<Path> mountPoint)
       implements Target {}
 
   /// The stores of classic snapshots, named by the snapshot.
-  public record Stores(Glob glob) implements Target {}
+  public record SnapshotStoreTarget(Glob glob) implements Target {}
 
   /// How the file system on a volume is treated.
-  public enum FileSystem {
+  public enum FileSystemAction {
     GROW,
     LEAVE
   }
 
   /// How the metadata of a pool grows.
-  public record Metadata(int thresholdPercent, Amount step, Optional<Long> maximumBytes) {}
+  public record MetadataGrowth(int thresholdPercent, SizeOrPercent step, Optional<Long> maximumBytes) {}
 
-  private static Target targetOf(Values values) {
+  private static Target targetOf(ConfigValues values) {
     if (values.has("volume")) {
-      return new Volumes(
+      return new VolumeTarget(
           values.get("volume", Glob.class),
-          values.get("fileSystem", FileSystem.class),
+          values.get("fileSystem", FileSystemAction.class),
           values.find("mountPoint", Path.class));
     }
     return values.has("pool")
-        ? new Pools(values.get("pool", Glob.class))
-        : new Stores(values.get("store", Glob.class));
+        ? new PoolTarget(values.get("pool", Glob.class))
+        : new SnapshotStoreTarget(values.get("store", Glob.class));
   }
 
-  private static int thresholdOf(Values values) {
+  private static int thresholdOf(ConfigValues values) {
     return values.find("threshold", Integer.class).orElse(values.has("store") ? 70 : 80);
   }
 
-  private static void checkTarget(Values values) {
+  private static void checkTarget(ConfigValues values) {
     if (!values.has("volume")) {
       values.forbid(
           List.of("fileSystem", "mountPoint"),
           "only volumes have a file system; use it together with 'volume'");
     }
     if (!values.has("pool") && values.has("metadata")) {
-      values.mistake("metadata", "only pools have metadata; use it together with 'pool'");
+      values.addError("metadata", "only pools have metadata; use it together with 'pool'");
     }
   }
 
-  private static void checkDelegated(Values values) {
+  private static void checkDelegated(ConfigValues values) {
     if (!values.is("mode", Mode.DELEGATE)) {
       return;
     }
     if (values.has("volume")) {
-      values.mistake(
+      values.addError(
           "mode",
           "LVM auto-extends only pools and snapshots; use mode 'managed' for volumes");
     }
-    if (values.find("step", Amount.class).orElse(null) instanceof Amount.Bytes) {
-      values.mistake(
+    if (values.find("step", SizeOrPercent.class).orElse(null) instanceof SizeOrPercent.Bytes) {
+      values.addError(
           "step",
           "must be a percentage in mode 'delegate'");
     }
     if (thresholdOf(values) < 50) {
-      values.mistake(
+      values.addError(
           "threshold", "must be at least 50% in mode 'delegate'");
     }
     values.forbid(
@@ -184,10 +184,10 @@ public record GrowthSettings(
   }
 
   /// A rule whose maximum does not allow one step would never act.
-  private static void checkMaximum(Values values) {
-    if (values.find("step", Amount.class).orElse(null) instanceof Amount.Bytes(var bytes)
-        && values.find("maximum", Long.class).filter(most -> most <= bytes).isPresent()) {
-      values.mistake("maximum", "must be larger than the step");
+  private static void checkMaximum(ConfigValues values) {
+    if (values.find("step", SizeOrPercent.class).orElse(null) instanceof SizeOrPercent.Bytes(var bytes)
+        && values.find("maximum", Long.class).filter(maximum -> maximum <= bytes).isPresent()) {
+      values.addError("maximum", "must be larger than the step");
     }
   }
 }

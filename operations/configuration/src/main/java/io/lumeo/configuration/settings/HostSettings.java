@@ -1,10 +1,10 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Choice;
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Shape;
+import io.lumeo.configuration.syntax.TaggedUnionType;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigType;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HostShell;
@@ -22,20 +22,20 @@ import java.util.TreeMap;
 
 /// The settings of a managed storage system.
 public record HostSettings(String name, Location location) {
-  public static final Shape<HostSettings> SHAPE = kinds();
+  public static final ConfigType<HostSettings> SHAPE = kinds();
 
   /// Returns the plug-in systems that [this host is configured for][StorageDriver#isConfiguredLocally].
-  public static List<HostSettings> onThisHost() {
+  public static List<HostSettings> detectLocal() {
     return ServiceLoader.load(StorageDriver.class).stream()
         .map(ServiceLoader.Provider::get)
         .filter(StorageDriver::isConfiguredLocally)
-        .map(driver -> new HostSettings(driver.kind(), new Provided(driver, Map.of())))
+        .map(driver -> new HostSettings(driver.kind(), new DriverLocation(driver, Map.of())))
         .toList();
   }
 
-  /// Returns whether this is the same system as one from [#onThisHost], regardless of name.
-  public boolean standsFor(HostSettings found) {
-    return location instanceof Provided(var driver, var options)
+  /// Returns whether this is the same system as one from [#detectLocal], regardless of name.
+  public boolean matchesDetected(HostSettings found) {
+    return location instanceof DriverLocation(var driver, var options)
         && driver.kind().equals(found.location.kind())
         && driver.matchesLocalSystem(options);
   }
@@ -67,11 +67,11 @@ public record HostSettings(String name, Location location) {
     String kind();
 
     /// The address, for display.
-    String where();
+    String displayAddress();
 
     /// Equal for two locations of the same storage.
     default Object identity() {
-      return where();
+      return displayAddress();
     }
 
     /// Whether commands use this system when none is specified.
@@ -111,7 +111,7 @@ public record HostSettings(String name, Location location) {
     }
 
     @Override
-    public String where() {
+    public String displayAddress() {
       return "this machine";
     }
 
@@ -138,7 +138,7 @@ public record HostSettings(String name, Location location) {
     }
 
     @Override
-    public String where() {
+    public String displayAddress() {
       return destination;
     }
 
@@ -158,7 +158,7 @@ public record HostSettings(String name, Location location) {
     }
 
     @Override
-    public String where() {
+    public String displayAddress() {
       return directory.toString();
     }
 
@@ -171,7 +171,7 @@ public record HostSettings(String name, Location location) {
   /// A system whose driver is a service provider.
   ///
   /// @param options the values of the driver's keys
-  public record Provided(StorageDriver driver, Map<String, String> options) implements Location {
+  public record DriverLocation(StorageDriver driver, Map<String, String> options) implements Location {
     @Override
     public String kind() {
       return driver.kind();
@@ -189,7 +189,7 @@ public record HostSettings(String name, Location location) {
 
     /// Omits the options, since only the driver knows which are confidential.
     @Override
-    public String where() {
+    public String displayAddress() {
       return driver.kind();
     }
   }
@@ -205,25 +205,25 @@ public record HostSettings(String name, Location location) {
               case LocalLvm local -> Map.of("sudo", local.sudo());
               case RemoteLvm remote -> Map.of("ssh", remote.destination(), "sudo", remote.sudo());
               case LumeoPool pool -> Map.of("directory", pool.directory().toString());
-              case Provided provided -> provided.options();
+              case DriverLocation provided -> provided.options();
             }));
     return keys;
   }
 
-  private static Choice<HostSettings> kinds() {
-    var sections = new LinkedHashMap<String, Section<? extends HostSettings>>();
+  private static TaggedUnionType<HostSettings> kinds() {
+    var sections = new LinkedHashMap<String, ConfigSection<? extends HostSettings>>();
     sections.put(
         "lvm",
         section("lvm", "The volume groups of a machine")
             .optional(
                 "ssh",
-                Scalars.SSH_DESTINATION,
+                ConfigTypes.SSH_DESTINATION,
                 "the SSH destination; omit it for this machine")
-            .defaulting(
-                "deadline", Scalars.duration("1s", "1d"), "2m", "the timeout of each command")
-            .defaulting(
+            .withDefault(
+                "deadline", ConfigTypes.duration("1s", "1d"), "2m", "the timeout of each command")
+            .withDefault(
                 "sudo",
-                Scalars.TRUTH,
+                ConfigTypes.BOOLEAN,
                 "false",
                 "whether to run commands through 'sudo -n'; the sudo rule must allow env")
             .computed("destination", values -> values.get("ssh", String.class))
@@ -236,7 +236,7 @@ public record HostSettings(String name, Location location) {
     sections.put(
         "pool",
         section("pool", "A Lumeo pool")
-            .required("directory", Scalars.PATH, "the directory of the pool's files")
+            .required("directory", ConfigTypes.PATH, "the directory of the pool's files")
             .computed("location", values -> values.bind(LumeoPool.class)));
     var drivers = new ArrayList<StorageDriver>();
     ServiceLoader.load(StorageDriver.class).forEach(drivers::add);
@@ -247,22 +247,22 @@ public record HostSettings(String name, Location location) {
             "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
       }
     }
-    return new Choice<>(sections);
+    return new TaggedUnionType<>(sections);
   }
 
-  private static Section<HostSettings> section(String kind, String about) {
-    return Section.of(HostSettings.class, kind + "Host", about)
+  private static ConfigSection<HostSettings> section(String kind, String description) {
+    return ConfigSection.of(HostSettings.class, kind + "Host", description)
         .required(
             "name",
-            Scalars.naming(Reading.Names.HOST, Scalars.NAME),
+            ConfigTypes.declaration(ConfigParseContext.Namespace.HOST, ConfigTypes.NAME),
             "the host name, used by other sections")
-        .required("kind", Scalars.kind(kind), "the storage system type");
+        .required("kind", ConfigTypes.kind(kind), "the storage system type");
   }
 
-  private static Section<HostSettings> section(StorageDriver driver) {
+  private static ConfigSection<HostSettings> section(StorageDriver driver) {
     var section = section(driver.kind(), "A system of kind " + driver.kind());
     var options = new TreeMap<>(driver.options());
-    options.forEach((key, about) -> section.optional(key, Scalars.PROSE, about));
+    options.forEach((key, description) -> section.optional(key, ConfigTypes.TEXT, description));
     return section.computed(
         "location",
         values -> {
@@ -270,7 +270,7 @@ public record HostSettings(String name, Location location) {
           options.keySet().stream()
               .filter(values::has)
               .forEach(key -> given.put(key, values.get(key, String.class)));
-          return new Provided(driver, Map.copyOf(given));
+          return new DriverLocation(driver, Map.copyOf(given));
         });
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.WrongValue;
+import io.lumeo.configuration.syntax.InvalidConfigValueException;
 
 /// A server's listen address.
 ///
@@ -9,11 +9,11 @@ import io.lumeo.configuration.syntax.WrongValue;
 public record ListenAddress(String host, int port) {
 
   /// Reads `127.0.0.1:9000` or `[::1]:9000`.
-  static ListenAddress parse(String text) throws WrongValue {
+  static ListenAddress parse(String text) throws InvalidConfigValueException {
     var colon = text.lastIndexOf(':');
     var port = Integer.parseInt(text.substring(colon + 1));
     if (port > 65_535) {
-      throw new WrongValue("has an invalid port: the maximum is 65535", colon + 1);
+      throw new InvalidConfigValueException("has an invalid port: the maximum is 65535", colon + 1);
     }
     var host = text.substring(0, colon);
     return new ListenAddress(

@@ -1,15 +1,15 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 
 /// The settings of the Prometheus endpoint, which listens on loopback only.
 public record MetricsSettings(int port) {
-  public static final Section<MetricsSettings> SECTION =
-      Section.of(MetricsSettings.class, "metrics", "The Prometheus metrics endpoint")
-          .defaulting(
+  public static final ConfigSection<MetricsSettings> SECTION =
+      ConfigSection.of(MetricsSettings.class, "metrics", "The Prometheus metrics endpoint")
+          .withDefault(
               "port",
-              Scalars.whole(0, 65_535),
+              ConfigTypes.integer(0, 65_535),
               "9846",
               "the port on the loopback address; 0 disables the endpoint");
 }

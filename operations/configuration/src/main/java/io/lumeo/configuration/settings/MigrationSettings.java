@@ -1,8 +1,8 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,15 +15,15 @@ import java.util.Optional;
 /// @param address the destination as given on the command line
 public record MigrationSettings(
     String volume, String name, Optional<HostSettings> host, Optional<String> address) {
-  static final Section<MigrationSettings> SECTION =
-      Section.of(MigrationSettings.class, "migration", "The migration of a volume to another pool")
-          .required("volume", Scalars.PROSE, "the uuid of the volume to migrate")
-          .required("name", Scalars.PROSE, "the volume's name at the destination")
+  static final ConfigSection<MigrationSettings> SECTION =
+      ConfigSection.of(MigrationSettings.class, "migration", "The migration of a volume to another pool")
+          .required("volume", ConfigTypes.TEXT, "the uuid of the volume to migrate")
+          .required("name", ConfigTypes.TEXT, "the volume's name at the destination")
           .optional(
               "host",
               HostSettings.SHAPE,
               "the destination, if it is not listed under hosts; used only by the migration")
-          .optional("address", Scalars.PROSE, "the destination as given on the command line");
+          .optional("address", ConfigTypes.TEXT, "the destination as given on the command line");
 
   /// Returns the YAML keys and values.
   public Map<String, Object> keys() {
@@ -36,11 +36,11 @@ public record MigrationSettings(
   }
 
   /// Checks the policy of a migration.
-  static void check(Values policy) {
+  static void check(ConfigValues policy) {
     if (policy.has("migration")
-        && (policy.list("volumes", Selector.class).size() != 1
-            || policy.list("copies", Values.class).size() != 1)) {
-      policy.mistake("migration", "needs one entry under volumes and one under copies");
+        && (policy.list("volumes", VolumeSelector.class).size() != 1
+            || policy.list("copies", ConfigValues.class).size() != 1)) {
+      policy.addError("migration", "needs one entry under volumes and one under copies");
     }
   }
 }

@@ -1,30 +1,30 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 
 /// The over-provisioning limits of thin pools.
-public record OverProvisioningSettings(int promisedPercent, int freePercent, Action action) {
-  public static final Section<OverProvisioningSettings> SECTION =
-      Section.of(
+public record OverProvisioningSettings(int provisionedPercent, int freePercent, Action action) {
+  public static final ConfigSection<OverProvisioningSettings> SECTION =
+      ConfigSection.of(
               OverProvisioningSettings.class,
               "overProvisioning",
               "Over-provisioning limits of thin pools")
-          .defaulting(
+          .withDefault(
               "provisioned",
-              Scalars.share(100, 9999),
+              ConfigTypes.percentage(100, 9999),
               "200%",
               "the maximum total volume size, excluding snapshots, relative to the size"
                   + " that the pool can be extended to")
-          .defaulting(
+          .withDefault(
               "free",
-              Scalars.share(0, 100),
+              ConfigTypes.percentage(0, 100),
               "20%",
               "the minimum free space of a pool; one day's forecast growth applies if it"
                   + " is larger")
-          .defaulting(
+          .withDefault(
               "action",
-              Scalars.oneOf(Action.class),
+              ConfigTypes.oneOf(Action.class),
               "warn",
               "the action when a new thin volume or snapshot would violate a limit");
 
@@ -37,7 +37,7 @@ public record OverProvisioningSettings(int promisedPercent, int freePercent, Act
   }
 
   /// The defaults.
-  public static OverProvisioningSettings standard() {
+  public static OverProvisioningSettings defaults() {
     return SECTION.defaults();
   }
 }

@@ -1,13 +1,13 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.configuration.syntax.Listing;
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.policies.Amount;
-import io.lumeo.policies.MinimumFree;
+import io.lumeo.configuration.syntax.ConfigListType;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
 import java.time.ZoneId;
 import java.util.List;
@@ -22,53 +22,53 @@ public record PolicySettings(
     String id,
     String title,
     boolean enabled,
-    List<Selector> volumes,
-    List<Selector> except,
+    List<VolumeSelector> volumes,
+    List<VolumeSelector> except,
     boolean together,
-    TimetableSettings timetable,
+    ScheduleSettings timetable,
     RetentionPolicy retention,
     SnapshotSettings snapshot,
-    Optional<MinimumFree> minimumFree,
+    Optional<MinFreeSpaceRule> minimumFree,
     OverProvisioningSettings overProvisioning,
-    List<Hook> before,
-    List<Hook> after,
+    List<CommandHook> before,
+    List<CommandHook> after,
     Optional<VerificationSettings> verification,
     List<CopySettings> copies,
     Optional<MigrationSettings> migration,
     Optional<SecretSource> ping) {
-  private static final Section<MinimumFree> MINIMUM_FREE =
-      Section.of(
-              MinimumFree.class,
+  private static final ConfigSection<MinFreeSpaceRule> MINIMUM_FREE =
+      ConfigSection.of(
+              MinFreeSpaceRule.class,
               "minimumFree",
               "The free space that a pool needs before a snapshot is created")
-          .required("amount", Scalars.AMOUNT, "the required free space, as a size or a percentage of the pool")
-          .defaulting(
+          .required("amount", ConfigTypes.AMOUNT, "the required free space, as a size or a percentage of the pool")
+          .withDefault(
               "action",
-              Scalars.oneOf(MinimumFree.Action.class),
+              ConfigTypes.oneOf(MinFreeSpaceRule.Action.class),
               "refuse",
               "the action when there is less free space")
-          .computed("free", values -> values.get("amount", Amount.class));
+          .computed("free", values -> values.get("amount", SizeOrPercent.class));
 
-  public static final Section<PolicySettings> SECTION =
-      Section.of(PolicySettings.class, "policy", "A snapshot policy")
+  public static final ConfigSection<PolicySettings> SECTION =
+      ConfigSection.of(PolicySettings.class, "policy", "A snapshot policy")
           .required(
               "id",
-              Scalars.naming(Reading.Names.POLICY, Scalars.ID),
+              ConfigTypes.declaration(ConfigParseContext.Namespace.POLICY, ConfigTypes.ID),
               "the permanent id that marks the policy's snapshots; never change it")
-          .defaulting("title", Scalars.PROSE, "", "''", "the display name")
-          .defaulting("enabled", Scalars.TRUTH, "true", "whether the policy runs")
-          .required("volumes", Listing.atLeastOne(Selector.SECTION), "volume selectors; a volume must match at least one")
-          .list("except", Selector.SECTION, "selectors of volumes to exclude")
-          .defaulting(
+          .withDefault("title", ConfigTypes.TEXT, "", "''", "the display name")
+          .withDefault("enabled", ConfigTypes.BOOLEAN, "true", "whether the policy runs")
+          .required("volumes", ConfigListType.atLeastOne(VolumeSelector.SECTION), "volume selectors; a volume must match at least one")
+          .list("except", VolumeSelector.SECTION, "selectors of volumes to exclude")
+          .withDefault(
               "together",
-              Scalars.TRUTH,
+              ConfigTypes.BOOLEAN,
               "false",
               "whether to snapshot the volumes as one group: all or none")
-          .inline("timetable", TimetableSettings.SECTION)
+          .inline("timetable", ScheduleSettings.SECTION)
           .section(
               "retention",
-              RetentionKeys.SECTION,
-              RetentionKeys.DEFAULTS,
+              RetentionConfigSection.SECTION,
+              RetentionConfigSection.DEFAULTS,
               "the retention rules")
           .section(
               "snapshot", SnapshotSettings.SECTION, "auto, read-only", "snapshot options")
@@ -76,8 +76,8 @@ public record PolicySettings(
               "minimumFree",
               MINIMUM_FREE,
               "the free space that a pool needs before a snapshot is created")
-          .list("before", Hook.SECTION, "commands to run before the snapshot; if one fails, no snapshot is created")
-          .list("after", Hook.SECTION, "commands to run after the snapshot, even on failure")
+          .list("before", CommandHook.SECTION, "commands to run before the snapshot; if one fails, no snapshot is created")
+          .list("after", CommandHook.SECTION, "commands to run after the snapshot, even on failure")
           .optional(
               "verification",
               VerificationSettings.SECTION,
@@ -89,41 +89,41 @@ public record PolicySettings(
               "marks the policy as a migration; written when a migration starts")
           .secret(
               "ping",
-              Scalars.SECRET_ADDRESS,
+              ConfigTypes.SECRET_URL,
               "a dead man's switch URL, called on each run",
               "a file containing the ping URL")
-          .computed("overProvisioning", _ -> OverProvisioningSettings.standard())
+          .computed("overProvisioning", _ -> OverProvisioningSettings.defaults())
           .computed("retention", PolicySettings::retentionOf)
           .computed("copies", CopySettings::of)
-          .checked(CopySettings::check)
-          .checked(MigrationSettings::check);
+          .withCheck(CopySettings::check)
+          .withCheck(MigrationSettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its
   /// own retention and verification.
-  public PolicySettings of(CopySettings elsewhere) {
+  public PolicySettings of(CopySettings destination) {
     return new PolicySettings(
-        elsewhere.id(),
+        destination.id(),
         "", // the id names the source policy
         enabled,
         List.of(),
         List.of(),
         false,
         timetable,
-        elsewhere.retention(),
+        destination.retention(),
         snapshot,
         Optional.empty(),
         overProvisioning,
         List.of(),
         List.of(),
-        elsewhere.verification(),
+        destination.verification(),
         List.of(),
         Optional.empty(),
         Optional.empty());
   }
 
-  private static RetentionPolicy retentionOf(Values values) {
+  private static RetentionPolicy retentionOf(ConfigValues values) {
     var id = values.get("id", String.class);
-    return RetentionKeys.of(
-        values.get("retention", Values.class), id, values.get("zone", ZoneId.class));
+    return RetentionConfigSection.of(
+        values.get("retention", ConfigValues.class), id, values.get("zone", ZoneId.class));
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Listing;
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalar;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.configuration.syntax.Yaml;
+import io.lumeo.configuration.syntax.ConfigListType;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.YamlNode;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,29 +15,29 @@ import java.util.Set;
 /// The settings of a scheduled report.
 public record ReportSettings(
     String name,
-    TimetableSettings timetable,
+    ScheduleSettings timetable,
     Format format,
     Set<Content> content,
     List<Glob> hosts,
     List<String> channels) {
-  private static final Scalar<String> CHANNEL =
-      Scalars.reference(Reading.Names.CHANNEL).meaning(ReportSettings::checkChannel);
+  private static final ConfigScalarType<String> CHANNEL =
+      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL).withValidator(ReportSettings::checkChannel);
 
-  public static final Section<ReportSettings> SECTION =
-      Section.of(ReportSettings.class, "report", "A scheduled report")
+  public static final ConfigSection<ReportSettings> SECTION =
+      ConfigSection.of(ReportSettings.class, "report", "A scheduled report")
           .required(
-              "name", Scalars.naming(Reading.Names.REPORT, Scalars.ID), "the report name, used in file names")
-          .inline("timetable", TimetableSettings.SECTION)
-          .defaulting("format", Scalars.oneOf(Format.class), "html", "the output format")
-          .defaulting(
+              "name", ConfigTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigTypes.ID), "the report name, used in file names")
+          .inline("timetable", ScheduleSettings.SECTION)
+          .withDefault("format", ConfigTypes.oneOf(Format.class), "html", "the output format")
+          .withDefault(
               "content",
-              Listing.atLeastOne(Scalars.oneOf(Content.class)),
+              ConfigListType.atLeastOne(ConfigTypes.oneOf(Content.class)),
               List.of(Content.values()),
               "everything",
               "the sections to include")
-          .defaulting(
+          .withDefault(
               "hosts",
-              Listing.atLeastOne(Scalars.HOSTS),
+              ConfigListType.atLeastOne(ConfigTypes.HOSTS),
               List.of(Glob.ANY),
               "['*']",
               "host names or patterns")
@@ -55,7 +55,7 @@ public record ReportSettings(
 
   /// The sections of a report.
   public enum Content {
-    ATTENTION,
+    PROBLEMS,
     SIZES,
     HEALTH,
     GROWTH,
@@ -64,14 +64,14 @@ public record ReportSettings(
     ACTIONS
   }
 
-  private static Set<Content> contentOf(Values values) {
+  private static Set<Content> contentOf(ConfigValues values) {
     return Collections.unmodifiableSet(new LinkedHashSet<>(values.list("content", Content.class)));
   }
 
-  private static void checkChannel(String name, Yaml.Scalar yaml, String path, Reading reading) {
-    reading.defer(() -> {
-      if (reading.alertmanagers.contains(name)) {
-        reading.mistake(yaml.place(), path, "Alertmanager accepts alerts, not reports");
+  private static void checkChannel(String name, YamlNode.Scalar yaml, String path, ConfigParseContext context) {
+    context.defer(() -> {
+      if (context.alertmanagers.contains(name)) {
+        context.addError(yaml.position(), path, "Alertmanager accepts alerts, not reports");
       }
     });
   }

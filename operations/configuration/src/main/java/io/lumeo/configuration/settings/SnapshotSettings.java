@@ -1,9 +1,9 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
-import io.lumeo.configuration.syntax.Values;
-import io.lumeo.policies.Amount;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.policies.SizeOrPercent;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,32 +12,32 @@ import java.util.Optional;
 /// @param storeMaximum the maximum store size, in bytes or as a percentage of the origin
 public record SnapshotSettings(
     Kind kind,
-    Optional<Amount> store,
-    Optional<Amount> storeMaximum,
+    Optional<SizeOrPercent> store,
+    Optional<SizeOrPercent> storeMaximum,
     int perOrigin,
     boolean active,
     boolean readOnly) {
-  static final Section<SnapshotSettings> SECTION =
-      Section.of(SnapshotSettings.class, "snapshot", "Snapshot options")
-          .defaulting(
+  static final ConfigSection<SnapshotSettings> SECTION =
+      ConfigSection.of(SnapshotSettings.class, "snapshot", "Snapshot options")
+          .withDefault(
               "kind",
-              Scalars.oneOf(Kind.class),
+              ConfigTypes.oneOf(Kind.class),
               "auto",
               "thin, classic, or auto to choose by volume type")
           .optional(
               "store",
-              Scalars.AMOUNT,
+              ConfigTypes.AMOUNT,
               "the size of a classic snapshot's store (default: based on the measured"
                   + " change rate)")
-          .optional("storeMaximum", Scalars.AMOUNT, "the maximum store size")
-          .defaulting(
+          .optional("storeMaximum", ConfigTypes.AMOUNT, "the maximum store size")
+          .withDefault(
               "perOrigin",
-              Scalars.whole(1, 64),
+              ConfigTypes.integer(1, 64),
               "2",
               "the maximum number of classic snapshots per volume; each one slows writes")
-          .defaulting("active", Scalars.TRUTH, "false", "whether to activate the snapshot on creation")
-          .defaulting("readOnly", Scalars.TRUTH, "true", "whether the snapshot is read-only")
-          .checked(SnapshotSettings::checkStore);
+          .withDefault("active", ConfigTypes.BOOLEAN, "false", "whether to activate the snapshot on creation")
+          .withDefault("readOnly", ConfigTypes.BOOLEAN, "true", "whether the snapshot is read-only")
+          .withCheck(SnapshotSettings::checkStore);
 
   /// Which kind of snapshot.
   public enum Kind {
@@ -47,20 +47,20 @@ public record SnapshotSettings(
     CLASSIC
   }
 
-  private static void checkStore(Values values) {
+  private static void checkStore(ConfigValues values) {
     if (values.is("kind", Kind.THIN)) {
       values.forbid(
           List.of("store", "storeMaximum"),
           "a thin snapshot has no store; remove the key or set kind to classic");
     }
-    var store = values.find("store", Amount.class).orElse(null);
-    var maximum = values.find("storeMaximum", Amount.class).orElse(null);
+    var store = values.find("store", SizeOrPercent.class).orElse(null);
+    var maximum = values.find("storeMaximum", SizeOrPercent.class).orElse(null);
     // A size and a share cannot be compared.
     if (store != null
         && maximum != null
         && store.getClass() == maximum.getClass()
-        && store.of(100) > maximum.of(100)) {
-      values.mistake("storeMaximum", "must not be less than 'store'");
+        && store.toBytes(100) > maximum.toBytes(100)) {
+      values.addError("storeMaximum", "must not be less than 'store'");
     }
   }
 }

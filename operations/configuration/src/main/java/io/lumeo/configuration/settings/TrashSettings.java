@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.time.Duration;
 
 /// The trash retention of snapshots that a policy deletes.
@@ -10,20 +10,20 @@ import java.time.Duration;
 /// @param classic for classic snapshots, which slow writes to their origin and count against the
 ///     policy's limit until purged
 public record TrashSettings(Duration thin, Duration classic) {
-  public static final Section<TrashSettings> SECTION =
-      Section.of(
+  public static final ConfigSection<TrashSettings> SECTION =
+      ConfigSection.of(
               TrashSettings.class,
               "trash",
               "How long expired snapshots stay in the trash; 0s deletes them immediately")
-          .defaulting("thin", Scalars.duration("0s", "365d"), "1d", "the retention of thin snapshots")
-          .defaulting(
+          .withDefault("thin", ConfigTypes.duration("0s", "365d"), "1d", "the retention of thin snapshots")
+          .withDefault(
               "classic",
-              Scalars.duration("0s", "365d"),
+              ConfigTypes.duration("0s", "365d"),
               "10m",
               "the retention of classic snapshots, which slow writes to their origin until purged");
 
   /// The defaults.
-  public static TrashSettings standard() {
+  public static TrashSettings defaults() {
     return SECTION.defaults();
   }
 }

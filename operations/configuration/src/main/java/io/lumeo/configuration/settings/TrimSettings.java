@@ -1,23 +1,23 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Listing;
-import io.lumeo.configuration.syntax.Reading;
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigListType;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.time.Duration;
 import java.util.List;
 
 /// The settings of a scheduled trim, which returns freed blocks to their pools.
 public record TrimSettings(
-    String name, List<Selector> volumes, TimetableSettings timetable, Duration deadline) {
-  public static final Section<TrimSettings> SECTION =
-      Section.of(
+    String name, List<VolumeSelector> volumes, ScheduleSettings timetable, Duration deadline) {
+  public static final ConfigSection<TrimSettings> SECTION =
+      ConfigSection.of(
               TrimSettings.class,
               "trim",
               "A scheduled trim, which returns blocks freed by file systems to their pools")
-          .required("name", Scalars.naming(Reading.Names.TRIM, Scalars.ID), "the rule name, used in messages")
-          .required("volumes", Listing.atLeastOne(Selector.SECTION), "volume selectors; a volume must match at least one")
-          .inline("timetable", TimetableSettings.SECTION)
-          .defaulting(
-              "deadline", Scalars.duration("1s", "7d"), "1h", "the timeout for each volume");
+          .required("name", ConfigTypes.declaration(ConfigParseContext.Namespace.TRIM, ConfigTypes.ID), "the rule name, used in messages")
+          .required("volumes", ConfigListType.atLeastOne(VolumeSelector.SECTION), "volume selectors; a volume must match at least one")
+          .inline("timetable", ScheduleSettings.SECTION)
+          .withDefault(
+              "deadline", ConfigTypes.duration("1s", "7d"), "1h", "the timeout for each volume");
 }

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.Scalars;
-import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -9,27 +9,27 @@ import java.util.Optional;
 
 /// The settings of snapshot verification.
 public record VerificationSettings(
-    TimetableSettings timetable,
+    ScheduleSettings timetable,
     List<Path> sentinels,
     Optional<Path> manifest,
     Duration deadline,
     Duration maximumAge) {
-  static final Section<VerificationSettings> SECTION =
-      Section.of(
+  static final ConfigSection<VerificationSettings> SECTION =
+      ConfigSection.of(
               VerificationSettings.class,
               "verification",
               "Scheduled checks that snapshots are readable")
-          .inline("timetable", TimetableSettings.SECTION)
+          .inline("timetable", ScheduleSettings.SECTION)
           .list(
               "sentinels",
-              Scalars.PATH,
+              ConfigTypes.PATH,
               "files that must exist in the snapshot, relative to its file system root")
           .optional(
-              "manifest", Scalars.PATH, "a checksum file in the snapshot, in sha256sum format")
-          .defaulting("deadline", Scalars.duration("1s", "7d"), "1h", "the verification timeout")
-          .defaulting(
+              "manifest", ConfigTypes.PATH, "a checksum file in the snapshot, in sha256sum format")
+          .withDefault("deadline", ConfigTypes.duration("1s", "7d"), "1h", "the verification timeout")
+          .withDefault(
               "maximumAge",
-              Scalars.duration("1h", "3650d"),
+              ConfigTypes.duration("1h", "3650d"),
               "8d",
               "the age of the last successful verification that triggers an alert");
 }

@@ -28,7 +28,7 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 /// booleans, lists and maps. Each edit is parsed again and compared with the same edit made on the
 /// data, and refused if they differ: so neither an alias nor a hostile value can change anything
 /// else.
-public record YamlEditor(SourceText source) {
+public record YamlEditor(ConfigFileText source) {
   /// A node with its span in the text. The children of a mapping alternate keys and values.
   private record Node(Event event, int start, int end, int column, List<Node> children) {
     boolean isFlow() {
@@ -156,7 +156,7 @@ public record YamlEditor(SourceText source) {
       node = node.flatMap(parent -> parent.child(step));
     }
     return node.filter(found -> found.event instanceof CollectionStartEvent)
-        .orElseThrow(this::refusal);
+        .orElseThrow(this::unsafeEdit);
   }
 
   private Node node(Event event, Iterator<Event> events) {
@@ -191,14 +191,14 @@ public record YamlEditor(SourceText source) {
       target = child(target, step).orElseThrow();
     }
     edit.accept(target);
-    var edited = new YamlEditor(new SourceText(source.file(), text));
+    var edited = new YamlEditor(new ConfigFileText(source.file(), text));
     if (!edited.data().equals(Optional.of(expected))) {
-      throw refusal();
+      throw unsafeEdit();
     }
     return edited;
   }
 
-  private StorageSystemException.Refused refusal() {
+  private StorageSystemException.Refused unsafeEdit() {
     return new StorageSystemException.Refused(
         "cannot edit %s without affecting other values, possibly because of a YAML alias"
             .formatted(source.file()),
@@ -206,8 +206,8 @@ public record YamlEditor(SourceText source) {
   }
 
   private Optional<Object> data() {
-    var mistakes = new ArrayList<Mistake>();
-    return YamlText.parse(source, mistakes).filter(_ -> mistakes.isEmpty()).map(YamlEditor::plain);
+    var errors = new ArrayList<ConfigError>();
+    return BoundedYamlParser.parse(source, errors).filter(_ -> errors.isEmpty()).map(YamlEditor::plain);
   }
 
   private static Optional<Object> child(Object parent, Object step) {
@@ -223,17 +223,17 @@ public record YamlEditor(SourceText source) {
   private static Object plain(Object value) {
     var entries = new LinkedHashMap<Object, Object>();
     switch (value) {
-      case Yaml.Mapping mapping ->
+      case YamlNode.Mapping mapping ->
           mapping.entries().forEach(e -> entries.put(e.key(), plain(e.value())));
       case Map<?, ?> map -> map.forEach((key, item) -> entries.put(key, plain(item)));
-      case Yaml.Sequence sequence -> {
+      case YamlNode.Sequence sequence -> {
         return plain(sequence.items());
       }
       case List<?> list -> {
         return new ArrayList<>(list.stream().map(YamlEditor::plain).toList());
       }
       default -> {
-        return value instanceof Yaml.Scalar scalar ? scalar.text() : Objects.toString(value);
+        return value instanceof YamlNode.Scalar scalar ? scalar.text() : Objects.toString(value);
       }
     }
     return entries;

@@ -36,7 +36,7 @@ class GlobTest {
   @Test
   void aSelectorIsAllOfItsParts() {
     var selector =
-        new Selector(new Glob("db*"), new Glob("vg0"), new Glob("pg-*"), List.of("production"));
+        new VolumeSelector(new Glob("db*"), new Glob("vg0"), new Glob("pg-*"), List.of("production"));
     var pools = List.of("thin", "vg0");
     assertThat(selector.matches("db1", pools, "pg-main", Set.of("production", "x"))).isTrue();
     assertThat(selector.matches("web", pools, "pg-main", Set.of("production"))).isFalse();
@@ -64,8 +64,8 @@ class GlobTest {
         .isFalse();
   }
 
-  private static Selector inPool(String pool) {
-    return new Selector(Glob.ANY, new Glob(pool), Glob.ANY, List.of());
+  private static VolumeSelector inPool(String pool) {
+    return new VolumeSelector(Glob.ANY, new Glob(pool), Glob.ANY, List.of());
   }
 
   @Test

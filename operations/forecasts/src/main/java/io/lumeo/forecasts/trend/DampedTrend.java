@@ -7,7 +7,7 @@ package io.lumeo.forecasts.trend;
 /// parameters are those of a small grid with the least squared error one step ahead.
 ///
 /// @param damping what is left of the trend after one step, 0 to 1 (excluded)
-record DampedTrend(double level, double slope, double damping) implements Fit {
+record DampedTrend(double level, double slope, double damping) implements TrendModel {
   private static final double[] LEVEL_WEIGHTS = {0.1, 0.3, 0.6, 0.9};
   private static final double[] TREND_WEIGHTS = {0.03, 0.1, 0.3};
   private static final double[] DAMPINGS = {0.9, 0.96, 0.985};
@@ -16,7 +16,7 @@ record DampedTrend(double level, double slope, double damping) implements Fit {
   static DampedTrend fit(double[] values) {
     var start = start(values);
     var best = start;
-    var least = Double.POSITIVE_INFINITY;
+    var minError = Double.POSITIVE_INFINITY;
     for (var levelWeight : LEVEL_WEIGHTS) {
       for (var trendWeight : TREND_WEIGHTS) {
         for (var damping : DAMPINGS) {
@@ -25,13 +25,13 @@ record DampedTrend(double level, double slope, double damping) implements Fit {
           var error = 0.0;
           for (var i = 1; i < values.length; i++) {
             var expected = level + damping * slope;
-            var surprise = values[i] - expected;
-            error += surprise * surprise;
-            level = expected + levelWeight * surprise;
-            slope = damping * slope + levelWeight * trendWeight * surprise;
+            var residual = values[i] - expected;
+            error += residual * residual;
+            level = expected + levelWeight * residual;
+            slope = damping * slope + levelWeight * trendWeight * residual;
           }
-          if (error < least) {
-            least = error;
+          if (error < minError) {
+            minError = error;
             best = new DampedTrend(level, slope, damping);
           }
         }

@@ -6,10 +6,10 @@ package io.lumeo.forecasts.trend;
 ///
 /// @param horizonSteps how far the fit itself is followed
 /// @param slopeBeyond for each step after that
-public record Extrapolation(Fit fit, int horizonSteps, double slopeBeyond) {
+public record Extrapolation(TrendModel fit, int horizonSteps, double slopeBeyond) {
 
   /// Combines a fit and the line through the same values.
-  public static Extrapolation of(Fit fit, TheilSenLine line, int horizonSteps) {
+  public static Extrapolation of(TrendModel fit, TheilSenLine line, int horizonSteps) {
     var own = fit.trend(horizonSteps) - fit.trend(horizonSteps - 1.0);
     return new Extrapolation(fit, horizonSteps, Math.max(line.slope(), own));
   }

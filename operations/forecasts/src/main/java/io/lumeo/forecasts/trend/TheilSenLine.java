@@ -9,8 +9,8 @@ import java.util.Arrays;
 ///
 /// @param level at the last value
 /// @param slope for each step
-public record TheilSenLine(double level, double slope) implements Fit {
-  private static final int MOST_POINTS = 64;
+public record TheilSenLine(double level, double slope) implements TrendModel {
+  private static final int MAX_POINTS = 64;
 
   /// Fits at least two values. The level follows the newest third, so that an old shift does not
   /// pull the line away from the present.
@@ -22,7 +22,7 @@ public record TheilSenLine(double level, double slope) implements Fit {
     for (var i = 0; i < newest; i++) {
       levels[i] = values[last - i] + slope * i;
     }
-    return new TheilSenLine(Statistics.median(levels), slope);
+    return new TheilSenLine(RobustStatistics.median(levels), slope);
   }
 
   private static double slope(double[] values) {
@@ -34,12 +34,12 @@ public record TheilSenLine(double level, double slope) implements Fit {
         slopes[next++] = (values[points[j]] - values[points[i]]) / (points[j] - points[i]);
       }
     }
-    return Statistics.median(slopes);
+    return RobustStatistics.median(slopes);
   }
 
   /// All indices, or so many of them, evenly spread from the first to the last.
   private static int[] points(int count) {
-    var points = new int[Math.min(count, MOST_POINTS)];
+    var points = new int[Math.min(count, MAX_POINTS)];
     Arrays.setAll(points, i -> (int) ((long) i * (count - 1) / (points.length - 1)));
     return points;
   }

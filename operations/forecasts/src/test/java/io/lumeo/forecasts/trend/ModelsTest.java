@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.lumeo.forecasts.Sample;
-import io.lumeo.forecasts.Shape;
+import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.forecasts.SyntheticUsagePattern;
 import io.lumeo.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,10 +21,10 @@ class ModelsTest {
   }
 
   @Test
-  void everyMethodCarriesOnALine() {
+  void everyMethodExtrapolatesLine() {
     var values = line(60, 100, 3);
-    for (var method : Method.values()) {
-      assertThat(Fit.of(method, values).at(7)).as("%s", method).isCloseTo(298, within(4.0));
+    for (var method : ForecastMethod.values()) {
+      assertThat(TrendModel.of(method, values).at(7)).as("%s", method).isCloseTo(298, within(4.0));
     }
     assertThat(TheilSenLine.fit(values)).isEqualTo(new TheilSenLine(277, 3));
   }
@@ -57,7 +57,7 @@ class ModelsTest {
   void aWeeklyPatternRepeats() {
     var values = new double[70];
     Arrays.setAll(values, i -> 100 + (i % 7 == 2 ? 50 : 0));
-    var fit = WeeklyPattern.fit(values);
+    var fit = HoltWintersModel.fit(values);
     for (var step = 1; step <= 21; step++) {
       assertThat(fit.at(step))
           .as("step %d", step)
@@ -68,14 +68,14 @@ class ModelsTest {
   @Test
   void quantilesLieBetweenValuesInProportion() {
     var values = new double[] {4, 1, 3, 2};
-    assertThat(Statistics.median(values)).isEqualTo(2.5);
-    assertThat(Statistics.quantile(values, 0)).isEqualTo(1);
-    assertThat(Statistics.quantile(values, 1)).isEqualTo(4);
-    assertThat(Statistics.quantile(values, 0.9)).isCloseTo(3.7, within(1e-9));
+    assertThat(RobustStatistics.median(values)).isEqualTo(2.5);
+    assertThat(RobustStatistics.quantile(values, 0)).isEqualTo(1);
+    assertThat(RobustStatistics.quantile(values, 1)).isEqualTo(4);
+    assertThat(RobustStatistics.quantile(values, 0.9)).isCloseTo(3.7, within(1e-9));
     assertThat(values).containsExactly(4, 1, 3, 2);
-    assertThat(Statistics.deviation(new double[] {1, 2, 3, 4, 100}))
+    assertThat(RobustStatistics.deviation(new double[] {1, 2, 3, 4, 100}))
         .isCloseTo(1.4826, within(1e-9));
-    assertThatThrownBy(() -> Statistics.median(new double[0]))
+    assertThatThrownBy(() -> RobustStatistics.median(new double[0]))
         .hasMessage("cannot compute a quantile of no values");
   }
 
@@ -84,12 +84,12 @@ class ModelsTest {
     var random = new Random(5);
     var values = new double[300];
     Arrays.setAll(values, i -> 1000 + random.nextGaussian() * 10);
-    var samples = new ArrayList<Sample>();
+    var samples = new ArrayList<TimeSeriesSample>();
     for (var i = 0; i < values.length; i++) {
-      samples.add(new Sample(Shape.at(i), values[i]));
+      samples.add(new TimeSeriesSample(SyntheticUsagePattern.at(i), values[i]));
     }
-    var test = BackTest.best(EvenSeries.of(samples), 7);
-    assertThat(test.method()).isEqualTo(Method.THEIL_SEN_LINE);
+    var test = ForecastBacktest.best(ResampledSeries.of(samples), 7);
+    assertThat(test.method()).isEqualTo(ForecastMethod.THEIL_SEN_LINE);
     assertThat(test.origins()).isEqualTo(16);
     assertThat(test.spread()).isBetween(8.0, 22.0); // 1.28 σ, and the line is not known exactly
     assertThat(test.meanAbsoluteError()).isBetween(5.0, 12.0);

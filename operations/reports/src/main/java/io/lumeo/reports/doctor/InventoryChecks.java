@@ -3,8 +3,8 @@ package io.lumeo.reports.doctor;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.policies.Admission;
-import io.lumeo.policies.SnapshotAdmission;
+import io.lumeo.policies.AdmissionDecision;
+import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// The checks that need only an inventory, and so hold for every system.
 record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   /// A file system above this usage will soon need an extension.
-  private static final double WANTS_TO_GROW = 0.70;
+  private static final double EXTENSION_LIKELY_RATIO = 0.70;
 
   /// A classic snapshot slows every write for as long as it exists.
   private static final Duration CLASSIC_SNAPSHOT_AGE = Duration.ofDays(14);
@@ -32,7 +32,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   /// Longer than the twelve months that are kept by default, with a month to spare.
   private static final Duration THIN_SNAPSHOT_AGE = Duration.ofDays(400);
 
-  private static final Duration CLOCK_DIFFERENCE = Duration.ofHours(1);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
   void run() {
     var inventory = advisor.inventory();
@@ -40,38 +40,38 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
         inventory.volumes().stream()
             .filter(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
-    inventory.pools().forEach(this::snapshotsRefused);
+    inventory.pools().forEach(this::checkSnapshotAdmission);
     for (var volume : inventory.volumes()) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
-        health(volume);
+        checkHealth(volume);
       }
-      leftOver(volume);
+      checkLeftovers(volume);
       if (volume.isSnapshot()) {
-        age(volume);
+        checkAge(volume);
       } else {
-        classicSnapshots(volume, classic.getOrDefault(volume.uuid(), List.of()));
+        checkClassicSnapshots(volume, classic.getOrDefault(volume.uuid(), List.of()));
       }
     }
   }
 
   /// Only a pool that is extended from another one refuses snapshots above its threshold.
-  private void snapshotsRefused(Pool pool) {
+  private void checkSnapshotAdmission(Pool pool) {
     var state = pool.health().state();
     if (pool.parent() != null
         && (state == HealthStatus.State.OK || state == HealthStatus.State.DEGRADED)
-        && SnapshotAdmission.thin(pool) instanceof Admission.Refused refused
+        && SnapshotAdmissionChecker.checkThin(pool) instanceof AdmissionDecision.Refused refused
         && advisor.inventory().volumes().stream().anyMatch(any -> any.pool().equals(pool.uuid()))) {
       problems.add(
           ProblemCode.SNAPSHOTS_REFUSED,
           pool,
           refused.reason(),
-          SnapshotAdmission.isDataOverThreshold(pool)
+          SnapshotAdmissionChecker.isDataOverThreshold(pool)
               ? advisor.extendData(pool)
               : advisor.extendMetadata(pool));
     }
   }
 
-  private void health(Volume volume) {
+  private void checkHealth(Volume volume) {
     var reason = volume.health().reason();
     switch (volume.health().state()) {
       case OK, UNKNOWN, WARNING -> {}
@@ -85,7 +85,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     }
   }
 
-  private void leftOver(Volume volume) {
+  private void checkLeftovers(Volume volume) {
     VolumeTags.trashedUntilIn(volume.tags())
         .filter(until -> until.isBefore(advisor.inventory().takenAt()))
         .ifPresent(until ->
@@ -106,7 +106,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     }
   }
 
-  private void age(Volume snapshot) {
+  private void checkAge(Volume snapshot) {
     var created = snapshot.createdAt();
     if (created == null
         || snapshot.tags().stream().anyMatch(tag -> tag.startsWith(VolumeTags.hold("")))) {
@@ -115,7 +115,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     var age = Duration.between(created, advisor.inventory().takenAt());
     boolean classic = snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     var state = snapshot.health().state();
-    if (age.compareTo(CLOCK_DIFFERENCE.negated()) < 0) {
+    if (age.compareTo(MAX_CLOCK_SKEW.negated()) < 0) {
       problems.add(
           ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
           snapshot,
@@ -133,8 +133,8 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     }
   }
 
-  private void classicSnapshots(Volume origin, List<Volume> snapshots) {
-    if (snapshots.size() > SnapshotAdmission.CLASSIC_PER_ORIGIN) {
+  private void checkClassicSnapshots(Volume origin, List<Volume> snapshots) {
+    if (snapshots.size() > SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN) {
       problems.add(
           ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
           origin,
@@ -142,11 +142,11 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
           remove(
               snapshots.stream()
                   .sorted(Comparator.comparing(Volume::name))
-                  .skip(SnapshotAdmission.CLASSIC_PER_ORIGIN)));
+                  .skip(SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN)));
     }
     var usage = origin.fileSystem() == null ? null : origin.fileSystem().usage();
     if (usage != null
-        && usage.ratio() >= WANTS_TO_GROW
+        && usage.ratio() >= EXTENSION_LIKELY_RATIO
         && origin.active()
         && !snapshots.isEmpty()) {
       problems.add(

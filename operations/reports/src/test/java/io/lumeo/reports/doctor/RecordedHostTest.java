@@ -3,7 +3,7 @@ package io.lumeo.reports.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
@@ -36,13 +36,13 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void whatIsWrongWithTheExampleHostIsFound(String recording) throws StorageSystemException {
+  void findsProblemsOfExampleHost(String recording) throws StorageSystemException {
     var recorded = Transcript.ofLvmHost(recording);
     var host =
         ScriptedCommands.answering(
             command -> recorded.answer(command).orElseGet(() -> backups(command)));
     var examined = examine(system(host));
-    assertThat(examined.findings())
+    assertThat(examined.problems())
         .extracting(Problem::severity, Problem::code, Problem::subject)
         .contains(
             tuple(Severity.CRITICAL, ProblemCode.DEVICE_MISSING, "half"),
@@ -52,11 +52,11 @@ class RecordedHostTest {
             tuple(Severity.WARNING, ProblemCode.FILE_SYSTEM_BEHIND, "main/grown"),
             tuple(Severity.WARNING, ProblemCode.BACKUP_OUTDATED, "wide"),
             tuple(Severity.INFO, ProblemCode.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
-    assertThat(examined.findings())
+    assertThat(examined.problems())
         .filteredOn(finding -> finding.code() == ProblemCode.FILE_SYSTEM_BEHIND)
         .flatExtracting(SampleHost::changes)
         .containsExactly("resize-volume main/grown");
-    assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
+    assertThat(NagiosOutput.of(examined).exit()).isEqualTo(2);
     assertThat(directory).as("nothing is written").isEmptyDirectory();
   }
 
@@ -74,9 +74,9 @@ class RecordedHostTest {
   }
 
   @Test
-  void twoHundredVolumesAreWell() throws StorageSystemException {
+  void twoHundredVolumesAreHealthy() throws StorageSystemException {
     var examined = examine(system(new ManyVolumes(200)));
-    assertThat(examined.findings())
+    assertThat(examined.problems())
         .extracting(Problem::code)
         .as("but for a spare and a backup, of which that host says nothing")
         .containsExactly(
@@ -86,10 +86,10 @@ class RecordedHostTest {
     assertThat(examined.gauges()).hasSize(4);
   }
 
-  private static Examination examine(LvmSystem system) throws StorageSystemException {
+  private static HealthCheckReport examine(LvmSystem system) throws StorageSystemException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
-    return Doctor.examine(diagnosis, advisor, Rules.defaults());
+    return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }
 
   private LvmSystem system(CommandRunner commands) {

@@ -1,7 +1,7 @@
 package io.lumeo.reports.doctor;
 
-import io.lumeo.alerts.Rule;
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.report.SampleReport;
 import io.lumeo.problem.Problem;
@@ -375,22 +375,22 @@ final class SampleHost {
         "here", NOW, pools, List.copyOf(volumes.values()), devices, List.copyOf(warnings));
   }
 
-  Examination examine() {
-    return examine(Rules.defaults());
+  HealthCheckReport examine() {
+    return examine(BuiltInAlertRules.defaults());
   }
 
-  Examination examine(List<Rule> rules) {
+  HealthCheckReport examine(List<AlertRule> rules) {
     return examine(rules, HostShell.LOCAL);
   }
 
-  Examination examine(List<Rule> rules, HostShell shell) {
+  HealthCheckReport examine(List<AlertRule> rules, HostShell shell) {
     var advisor = accepting(inventory()).withShell(shell);
-    return Doctor.examine(lvm.diagnose(advisor), advisor, rules);
+    return HealthChecker.check(lvm.diagnose(advisor), advisor, rules);
   }
 
-  static Examination examine(Inventory inventory) {
-    return Doctor.examine(
-        new HealthCheckResult(inventory, List.of()), accepting(inventory), Rules.defaults());
+  static HealthCheckReport examine(Inventory inventory) {
+    return HealthChecker.check(
+        new HealthCheckResult(inventory, List.of()), accepting(inventory), BuiltInAlertRules.defaults());
   }
 
   /// Shows which change is asked for. What a real planner makes of it is in `DoctorOnLvmIT`.

@@ -6,11 +6,11 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Executed;
-import io.lumeo.audit.Verification;
+import io.lumeo.audit.ExecutedCommand;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Searches and verifies the audit log of a configuration, with or without a running agent.
-public record AuditService(LocalContext context) {
+public record AuditService(LocalServiceContext context) {
 
   /// An audit record in JSON output.
-  public record Line(
+  public record AuditRow(
       long sequence,
       String id,
       Instant time,
@@ -39,7 +39,7 @@ public record AuditService(LocalContext context) {
       String reason,
       List<String> targets,
       String decision,
-      List<Ran> executed,
+      List<AuditCommandView> executed,
       long durationMillis,
       Map<String, String> before,
       Map<String, String> after,
@@ -50,9 +50,9 @@ public record AuditService(LocalContext context) {
       return AuditEntry.changeOf(verb);
     }
 
-    static Line of(AuditRecord item) {
+    static AuditRow of(AuditRecord item) {
       var entry = item.entry();
-      return new Line(
+      return new AuditRow(
           item.sequence(),
           item.id(),
           item.time(),
@@ -60,11 +60,11 @@ public record AuditService(LocalContext context) {
           entry.source(),
           entry.verb(),
           entry.system(),
-          entry.result().word(),
+          entry.result().label(),
           entry.message(),
           entry.targets(),
           entry.decision(),
-          entry.executed().stream().map(Ran::of).toList(),
+          entry.executed().stream().map(AuditCommandView::of).toList(),
           entry.duration().toMillis(),
           entry.before(),
           entry.after(),
@@ -74,9 +74,9 @@ public record AuditService(LocalContext context) {
   }
 
   /// A command that was run.
-  public record Ran(List<String> argv, int exit, long durationMillis) {
-    static Ran of(Executed executed) {
-      return new Ran(executed.argv(), executed.exit(), executed.duration().toMillis());
+  public record AuditCommandView(List<String> argv, int exit, long durationMillis) {
+    static AuditCommandView of(ExecutedCommand executed) {
+      return new AuditCommandView(executed.argv(), executed.exit(), executed.duration().toMillis());
     }
   }
 
@@ -84,18 +84,18 @@ public record AuditService(LocalContext context) {
   ///
   /// @param unwitnessed the number of trailing records that no second source confirms
   /// @param withoutOutcome the intents that have no outcome record
-  public record Checked(
+  public record AuditVerificationResult(
       boolean intact,
       long records,
       long unwitnessed,
       long unfinishedBytes,
-      List<Line> withoutOutcome) {}
+      List<AuditRow> withoutOutcome) {}
 
   /// The records to find. A null field matches any.
   ///
   /// @param verb a prefix if it ends with a dot
   /// @param target a name, an address or a UUID
-  public record Filter(
+  public record AuditFilter(
       @Nullable Duration since,
       @Nullable String actor,
       @Nullable String verb,
@@ -117,22 +117,22 @@ public record AuditService(LocalContext context) {
   }
 
   /// Matching records, the latest first, and the names of their objects.
-  public record Matches(List<Line> lines, AuditNames names) {}
+  public record AuditSearchResult(List<AuditRow> lines, AuditNameResolver names) {}
 
   /// Finds the records that match a filter.
   ///
   /// @throws StorageSystemException if the target's system is invalid
   /// @throws IOException if the configuration or the audit log cannot be read
-  public Matches search(Filter filter) throws StorageSystemException, IOException {
+  public AuditSearchResult search(AuditFilter filter) throws StorageSystemException, IOException {
     int limit = filter.limit();
     var target = AuditTarget.of(filter.target(), context);
     var now = context.now();
     var configuration = target == null ? context.configuration() : target.configuration();
-    var naming = List.<Line>of();
+    var naming = List.<AuditRow>of();
     var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
       var wanted = target.names(target.path().contains("/") && isRecorded(target));
-      naming = find(configuration, wanted.stream().map(AuditNames::mentioning).toList());
+      naming = find(configuration, wanted.stream().map(AuditNameResolver::queryByName).toList());
       queries =
           target
               .objects(wanted, naming)
@@ -140,46 +140,46 @@ public record AuditService(LocalContext context) {
               .toList();
     }
     var lines = find(configuration, queries).stream().limit(limit).toList();
-    var names = new AuditNames(Stream.concat(lines.stream(), naming.stream()).toList());
-    return new Matches(lines, names);
+    var names = new AuditNameResolver(Stream.concat(lines.stream(), naming.stream()).toList());
+    return new AuditSearchResult(lines, names);
   }
 
   /// Verifies the hash chain.
   ///
   /// @throws StorageException.Damaged if the log was altered
-  public Checked verify() throws IOException {
+  public AuditVerificationResult verify() throws IOException {
     var configuration = context.configuration();
-    try (var state = context.environment().stateOf(configuration, "audit").orElse(null)) {
+    try (var state = context.environment().openState(configuration, "audit").orElse(null)) {
       var location = Agent.locationOf(configuration);
       return switch (AuditLog.verify(location, Optional.ofNullable(state))) {
-        case Verification.Broken broken ->
+        case AuditChainStatus.Broken broken ->
             throw new StorageException.Damaged(
                 "the audit log was modified: %s; compare it with a backup".formatted(broken));
-        case Verification.Intact intact ->
-            new Checked(
+        case AuditChainStatus.Intact intact ->
+            new AuditVerificationResult(
                 true,
                 intact.records(),
                 intact.unwitnessed(),
                 intact.unfinishedBytes(),
-                intact.withoutOutcome().stream().map(Line::of).toList());
+                intact.withoutOutcome().stream().map(AuditRow::of).toList());
       };
     }
   }
 
   private boolean isRecorded(AuditTarget target) throws IOException {
-    return !find(target.configuration(), List.of(AuditNames.about(target.path()))).isEmpty();
+    return !find(target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path()))).isEmpty();
   }
 
   /// The records that match one of the queries, the latest first.
-  private List<Line> find(Configuration configuration, List<AuditQuery> queries)
+  private List<AuditRow> find(Configuration configuration, List<AuditQuery> queries)
       throws IOException {
-    var state = context.environment().stateOf(configuration, "audit");
-    var found = new TreeMap<Long, Line>();
+    var state = context.environment().openState(configuration, "audit");
+    var found = new TreeMap<Long, AuditRow>();
     try (var database = state.orElse(null)) {
       if (database != null && Files.exists(configuration.audit().file())) {
         for (var query : queries) {
           AuditLog.search(Agent.locationOf(configuration), database, query)
-              .forEach(item -> found.put(item.sequence(), Line.of(item)));
+              .forEach(item -> found.put(item.sequence(), AuditRow.of(item)));
         }
       }
     }

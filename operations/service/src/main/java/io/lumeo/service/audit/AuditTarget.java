@@ -2,8 +2,8 @@ package io.lumeo.service.audit;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.service.audit.AuditService.Line;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.audit.AuditService.AuditRow;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param path an address without its SYSTEM, a UUID, or another audit target
 record AuditTarget(Configuration configuration, String system, String path) {
   /// @param text as it was typed; null gives null
-  static @Nullable AuditTarget of(@Nullable String text, LocalContext context)
+  static @Nullable AuditTarget of(@Nullable String text, LocalServiceContext context)
       throws StorageSystemException, IOException {
     if (text == null) {
       return null;
@@ -30,7 +30,7 @@ record AuditTarget(Configuration configuration, String system, String path) {
       throw new StorageException.InvalidArgument(
           "--target names only a system; add a volume, snapshot or pool after the ':'");
     }
-    var system = context.covered(text.substring(0, colon));
+    var system = context.findConfiguredHost(text.substring(0, colon));
     return new AuditTarget(system.configuration(), system.host(), text.substring(colon + 1));
   }
 
@@ -49,10 +49,10 @@ record AuditTarget(Configuration configuration, String system, String path) {
   /// The targets to search for: the path, and the UUIDs of objects with one of its [#names].
   ///
   /// @param naming the records that mention those names
-  Stream<String> objects(List<String> names, List<Line> naming) {
+  Stream<String> objects(List<String> names, List<AuditRow> naming) {
     var own =
         naming.stream().filter(line -> system.isEmpty() || line.system().equals(system)).toList();
     return Stream.concat(
-        Stream.of(path), names.stream().flatMap(name -> AuditNames.uuids(name, own)));
+        Stream.of(path), names.stream().flatMap(name -> AuditNameResolver.uuids(name, own)));
   }
 }

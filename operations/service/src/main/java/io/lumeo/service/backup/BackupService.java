@@ -1,15 +1,15 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.SnapshotUploader;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
 import io.lumeo.service.volume.VolumeLookup;
@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Copies snapshots to and from any target that a user can name: a directory, a host, or a bucket.
-public record BackupService(LocalContext context) {
+public record BackupService(LocalServiceContext context) {
 
   /// A local path with the extension of a disk image; the group is qemu's name for a format other
   /// than raw.
@@ -40,13 +40,13 @@ public record BackupService(LocalContext context) {
   public CopyReport copy(StorageAddress source, String target, @Nullable String name)
       throws StorageSystemException, IOException {
     if (BucketUrl.hasScheme(source.system())) {
-      return new CopyReport(new CopyFromBucket(context).copy(source, target, name), null, null);
+      return new CopyReport(new BackupRestorer(context).copy(source, target, name), null, null);
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     if (BucketUrl.hasScheme(target)) {
       return toBucket(found, target, name);
     }
-    refuseImage(found, target);
+    rejectImageFile(found, target);
     var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
     return copies().copy(found, CopyDestination.parse(target, retry, context.locator()), name);
   }
@@ -66,18 +66,18 @@ public record BackupService(LocalContext context) {
     return copies().compare(found, CopyDestination.parse(target, retry, context.locator()));
   }
 
-  private CopyService copies() {
-    return new CopyService(context, new HashSet<>());
+  private SnapshotCopyService copies() {
+    return new SnapshotCopyService(context, new HashSet<>());
   }
 
   private CopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
       throws StorageSystemException, IOException {
-    CopyRun.checkWithinReach(found.host());
-    try (var buckets = BucketService.open(context, url);
+    SnapshotCopyRun.checkReadable(found.host());
+    try (var buckets = BackupBucketService.open(context, url);
         var workspace = context.workspace(found.configuration())) {
       var bucket = buckets.bucket();
       if (context.dryRun()) {
-        return CopyReport.of(found, List.of(rehearse(found, bucket)), null);
+        return CopyReport.of(found, List.of(dryRun(found, bucket)), null);
       }
       if (!found.snapshot().isSnapshot()) {
         var _ = bucket.contents(); // a wrong key or bucket leaves no snapshot behind
@@ -86,10 +86,10 @@ public record BackupService(LocalContext context) {
       var source = copies().snapshotOf(found, workspace, results);
       try {
         var done = upload(copies().run(workspace), source, bucket, name);
-        results.add(source.done(words(bucket, done)));
+        results.add(source.done(describe(bucket, done)));
         var address = new StorageAddress(bucket.name(), done.backup().shortId());
         return CopyReport.of(
-            found, results, new CopyReport.Copy(address, true, CopyService.home(source)));
+            found, results, new CopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
       } catch (StorageSystemException failure) {
         copies().warnIfTaken(found, source);
         throw failure;
@@ -98,19 +98,19 @@ public record BackupService(LocalContext context) {
   }
 
   private SnapshotUploader.UploadResult upload(
-      CopyRun run, ResolvedSnapshot source, BackupRepository bucket, @Nullable String name)
+      SnapshotCopyRun run, ResolvedSnapshot source, BackupRepository bucket, @Nullable String name)
       throws StorageSystemException, IOException {
     var upload = uploadOf(source, bucket);
-    var called = name == null ? source.snapshot().name() : name;
-    try (var progress = context.progress(Activity.TRANSFER)) {
+    var backupName = name == null ? source.snapshot().name() : name;
+    try (var progress = context.progress(ProgressKind.TRANSFER)) {
       return run.recorded(
           source.host(),
           source.snapshot().uuid(),
           "%s to %s".formatted(source.name(), bucket.name()),
-          () -> upload.upload(called, progress),
+          () -> upload.upload(backupName, progress),
           uploaded ->
               "%s %s, id %s"
-                  .formatted(source.name(), words(bucket, uploaded), uploaded.backup().id()));
+                  .formatted(source.name(), describe(bucket, uploaded), uploaded.backup().id()));
     }
   }
 
@@ -120,7 +120,7 @@ public record BackupService(LocalContext context) {
         source.host().system(), source.inventory(), source.snapshot(), bucket);
   }
 
-  private static String words(BackupRepository bucket, SnapshotUploader.UploadResult done) {
+  private static String describe(BackupRepository bucket, SnapshotUploader.UploadResult done) {
     return "backed up to %s as %s: %s read, %s sent"
         .formatted(
             bucket.name(),
@@ -129,18 +129,18 @@ public record BackupService(LocalContext context) {
             HumanFormat.bytes(done.sentBytes()));
   }
 
-  private OperationResult rehearse(ResolvedSnapshot found, BackupRepository bucket) throws StorageSystemException {
+  private OperationResult dryRun(ResolvedSnapshot found, BackupRepository bucket) throws StorageSystemException {
     if (!found.snapshot().isSnapshot()) {
       var _ = bucket.contents();
-      var _ = found.host().system().plan(copies().snapshotting(found));
-      return found.would("take a snapshot and copy it to " + bucket.name());
+      var _ = found.host().system().plan(copies().snapshotChange(found));
+      return found.dryRun("take a snapshot and copy it to " + bucket.name());
     }
     var bytes = HumanFormat.bytes(uploadOf(found, bucket).dryRun());
-    return found.would("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
+    return found.dryRun("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
   }
 
   /// A user who specifies `photos.img` expects a file, but would get a pool directory of that name.
-  private void refuseImage(ResolvedSnapshot found, String target) throws IOException {
+  private void rejectImageFile(ResolvedSnapshot found, String target) throws IOException {
     var image = IMAGE.matcher(target);
     if (!image.matches() || Files.isDirectory(Path.of(target))) {
       return;

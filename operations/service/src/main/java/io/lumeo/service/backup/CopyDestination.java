@@ -1,7 +1,7 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
@@ -11,7 +11,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.SystemLocator;
-import io.lumeo.service.pool.NewPool;
+import io.lumeo.service.pool.PoolProvisioner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -89,8 +89,8 @@ public record CopyDestination(String system, Optional<String> pool) {
   boolean needsPool() throws StorageException {
     var directory = StorageAddress.directoryOf(system).orElse(null);
     if (directory == null
-        || PoolDirectories.holdsPool(directory)
-        || PoolDirectories.holdsCluster(directory)) {
+        || PoolDirectories.containsPool(directory)
+        || PoolDirectories.containsCluster(directory)) {
       return false;
     }
     var parent = directory.toAbsolutePath().normalize().getParent();
@@ -102,8 +102,8 @@ public record CopyDestination(String system, Optional<String> pool) {
   }
 
   /// Creates the pool.
-  OperationResult makePool() throws IOException {
-    var size = HumanFormat.bytes(NewPool.makeIn(StorageAddress.directoryOf(system).orElseThrow()));
+  OperationResult createPool() throws IOException {
+    var size = HumanFormat.bytes(PoolProvisioner.createIn(StorageAddress.directoryOf(system).orElseThrow()));
     return OperationResult.done(
         system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }
@@ -114,7 +114,7 @@ public record CopyDestination(String system, Optional<String> pool) {
     var host = context.open(system).host();
     var named = new HostSettings(system, host.settings().location());
     return CopyTarget.on(
-        new HostSetup(
+        new ManagedHost(
             named, host.system(), host.commands(), host.throughHelper(), host.blockDevices()),
         pool);
   }
@@ -122,7 +122,7 @@ public record CopyDestination(String system, Optional<String> pool) {
   /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
   /// need their own, so a directory's ends with its pool's id.
   String holder(CopyTarget target) {
-    return CopyRun.holder(
+    return SnapshotCopyRun.holder(
         StorageAddress.directoryOf(system).isPresent()
             ? "pool-" + target.pool().uuid().substring(0, 8)
             : system);

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// @param source the snapshot that was copied; null if it came from a bucket
 /// @param copy null in a dry run, and for a copy from a bucket
 public record CopyReport(
-    List<OperationResult> results, @Nullable SnapshotReport source, @Nullable Copy copy) {
+    List<OperationResult> results, @Nullable SnapshotReport source, @Nullable CopyLocation copy) {
   /// The location of a new copy.
   ///
-  /// @param home the source's pool as a target argument, for copying back
-  public record Copy(StorageAddress address, boolean inBucket, String home) {}
+  /// @param sourcePool the source's pool as a target argument, for copying back
+  public record CopyLocation(StorageAddress address, boolean inBucket, String sourcePool) {}
 
-  static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable Copy copy) {
+  static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {
     return new CopyReport(
         results, new SnapshotReport(found.snapshot(), found.name(), results), copy);
   }

@@ -1,17 +1,17 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
-import io.lumeo.agent.migration.Migrator.Sides;
-import io.lumeo.agent.migration.Migrator.Target;
+import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
+import io.lumeo.agent.migration.VolumeMigrator.Target;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.local.ConfiguredHosts;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.HostResolver;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -22,29 +22,29 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds migrations by the address of their volume, and starts them towards targets that need not
 /// be configured: directories and ssh hosts.
-public record MigrationLocator(LocalContext context, MigrationService migrations) {
+public record MigrationLocator(LocalServiceContext context, MigrationService migrations) {
   /// The result of a start.
   ///
   /// @param action what is done, as an imperative
   /// @param status null in a dry run
-  /// @param carriedBytes null if the agent copies the data
-  public record Result(
-      String action, @Nullable MigrationStatus status, @Nullable Long carriedBytes) {}
+  /// @param transferredBytes null if the agent copies the data
+  public record MigrationStartResult(
+      String action, @Nullable MigrationStatus status, @Nullable Long transferredBytes) {}
 
   /// Finds a migration by its ID or by the original name of its volume.
   ///
   /// @throws IOException if no migration or more than one matches, or the configuration cannot be
   ///     read
-  public Migration find(StorageAddress address) throws IOException {
+  public VolumeMigration find(StorageAddress address) throws IOException {
     var configuration = migrations.store().read();
     var host =
         address.system().isEmpty()
             ? null
             : context.configurations().hostOf(address.system(), configuration).name();
     var found =
-        Migration.allOf(configuration).stream()
+        VolumeMigration.allOf(configuration).stream()
             .filter(one -> host == null || one.source().host().matches(host))
-            .filter(one -> isCalled(one, address.path()))
+            .filter(one -> matches(one, address.path()))
             .toList();
     if (found.isEmpty()) {
       throw new StorageException.NotFound(
@@ -54,7 +54,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
     if (found.size() > 1) {
       throw new StorageException.InvalidArgument(
           "several volumes with that name are being migrated; specify one of: "
-              + found.stream().map(Migration::id).collect(Collectors.joining(", ")));
+              + found.stream().map(VolumeMigration::id).collect(Collectors.joining(", ")));
     }
     return found.getFirst();
   }
@@ -65,41 +65,41 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
   /// @throws StorageSystemException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Result start(StorageAddress address, String target, @Nullable String name, String schedule)
+  public MigrationStartResult start(StorageAddress address, String target, @Nullable String name, String schedule)
       throws StorageSystemException, IOException, InterruptedException {
     var configuration = migrations.store().read();
     var names = context.readConfigured(address.system());
     var volume = names.volume(address.path());
     var destination = destination(address, target, configuration);
     var isDry = context.dryRun();
-    var what = "start migrating %s to %s".formatted(address, target);
+    var action = "start migrating %s to %s".formatted(address, target);
     if (!isDry) {
-      identify(configuration);
+      ensureInstallationId(configuration);
     }
-    for (var running : Migration.allOf(configuration)) {
+    for (var running : VolumeMigration.allOf(configuration)) {
       if (running.settings().volume().equals(volume.uuid())) {
-        var sides = migrations.sides(running);
-        checkSame(sides, destination, name);
-        var carried = isDry ? null : migrations.catchUp(sides);
-        return new Result("catch up: " + running.id(), isDry ? null : sides.status(), carried);
+        var endpoints = migrations.endpoints(running);
+        checkSame(endpoints, destination, name);
+        var transferred = isDry ? null : migrations.catchUp(endpoints);
+        return new MigrationStartResult("catch up: " + running.id(), isDry ? null : endpoints.status(), transferred);
       }
     }
-    Migration.checkArrivalFinished(configuration, volume); // before a pool is created
+    VolumeMigration.checkArrivalFinished(configuration, volume); // before a pool is created
     if (StorageAddress.directoryOf(destination.system()).isPresent() && !destination.needsPool()) {
       // A directory that the volume came from may have that migration in a configuration of its
       // own.
       var ofTarget = context.configurations().fileOf(destination.system());
-      Migration.checkArrivalFinished(ofTarget.read(), volume);
+      VolumeMigration.checkArrivalFinished(ofTarget.read(), volume);
     }
     if (destination.needsPool()) {
       if (isDry) {
-        return new Result("create the target pool and " + what, null, null);
+        return new MigrationStartResult("create the target pool and " + action, null, null);
       }
-      context.warn(target + ": " + destination.makePool().message());
+      context.warn(target + ": " + destination.createPool().message());
     }
     var started = migrations.start(address, target(destination, name, configuration), schedule);
-    return new Result(
-        what, isDry ? null : migrations.status(started.migration()), started.carriedBytes());
+    return new MigrationStartResult(
+        action, isDry ? null : migrations.status(started.migration()), started.transferredBytes());
   }
 
   private CopyDestination destination(StorageAddress address, String target, Configuration configuration)
@@ -120,45 +120,45 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
     var listed =
         directory.isPresent()
             ? PoolConfiguration.hostOf(configuration, directory.get())
-            : Optional.of(ConfiguredHosts.settings(system, configuration.hosts()))
+            : Optional.of(HostResolver.settings(system, configuration.hosts()))
                 .filter(configuration.hosts()::contains);
     if (listed.isPresent()) {
       return new Target(listed.get(), Optional.empty(), destination.pool(), name);
     }
     var location = context.locator().locate(system).configured().setup().settings().location();
-    var called = directory.map(path -> String.valueOf(path.getFileName())).orElse(system);
+    var hostName = directory.map(path -> String.valueOf(path.getFileName())).orElse(system);
     return new Target(
         location.selectingDirectory().isPresent() && directory.isPresent()
-            ? ConfiguredHosts.inDirectory(called, directory.get())
-            : new HostSettings(called, location),
+            ? HostResolver.inDirectory(hostName, directory.get())
+            : new HostSettings(hostName, location),
         Optional.of(directory.map(StorageAddress::systemOf).orElse(system)),
         destination.pool(),
         name);
   }
 
-  private void checkSame(Sides sides, CopyDestination destination, @Nullable String name)
+  private void checkSame(Endpoints endpoints, CopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
-    var migration = sides.migration();
+    var migration = endpoints.migration();
     if (destination.needsPool()
         || (name != null && !name.equals(migration.settings().name()))
-        || !isSamePool(sides, target(destination, name, sides.configuration()))) {
+        || !isSamePool(endpoints, target(destination, name, endpoints.configuration()))) {
       throw new StorageSystemException.Refused(
           "the volume is already being migrated to %s; finish or cancel that migration first".formatted(migration.destination()));
     }
   }
 
-  private static boolean isSamePool(Sides sides, Target wanted) throws StorageSystemException {
+  private static boolean isSamePool(Endpoints endpoints, Target wanted) throws StorageSystemException {
     return wanted
             .host()
             .location()
             .identity()
-            .equals(sides.target().settings().location().identity())
-        && CopyTarget.on(sides.target(), wanted.pool())
+            .equals(endpoints.target().settings().location().identity())
+        && CopyTarget.on(endpoints.target(), wanted.pool())
             .poolName()
-            .equals(sides.migration().copies().pool());
+            .equals(endpoints.migration().copies().pool());
   }
 
-  private static boolean isCalled(Migration migration, String path) {
+  private static boolean matches(VolumeMigration migration, String path) {
     var source = migration.source();
     return List.of(migration.id(), source.name().text(), source.pool() + "/" + source.name())
         .contains(path);
@@ -166,9 +166,9 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
 
   /// Assigns the installation ID if no agent has yet. Without one, the target's agent would treat
   /// the incomplete copy as its own and remove it.
-  private void identify(Configuration configuration) throws IOException {
-    try (var place = context.workspace(Optional.of(configuration))) {
-      place.identify();
+  private void ensureInstallationId(Configuration configuration) throws IOException {
+    try (var workspace = context.workspace(Optional.of(configuration))) {
+      workspace.ensureInstallationId();
     }
   }
 }

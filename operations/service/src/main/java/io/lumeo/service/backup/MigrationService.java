@@ -1,27 +1,27 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.migration.Cutover;
-import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.MigrationCutover;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
-import io.lumeo.agent.migration.Migrator;
-import io.lumeo.agent.migration.Migrator.Sides;
-import io.lumeo.agent.migration.Migrator.Target;
+import io.lumeo.agent.migration.VolumeMigrator;
+import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
+import io.lumeo.agent.migration.VolumeMigrator.Target;
 import io.lumeo.agent.migration.MovedVolume;
-import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.settings.Hook;
+import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.change.Guards;
+import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.storage.StorageSystemException;
@@ -39,15 +39,15 @@ import org.jspecify.annotations.Nullable;
 /// @param reason for its history; may be empty
 public record MigrationService(ServiceContext context, ConfigurationStore store, String reason) {
   /// The default schedule of the copies, as a cron expression.
-  public static final String DEFAULT_SCHEDULE = Migrator.USUAL_SCHEDULE;
+  public static final String DEFAULT_SCHEDULE = VolumeMigrator.DEFAULT_SCHEDULE;
 
   /// A migration that has started or caught up, or would in a dry run.
   ///
-  /// @param carriedBytes null if the agent copies the data
-  public record Started(Migration migration, List<String> warnings, @Nullable Long carriedBytes) {
+  /// @param transferredBytes null if the agent copies the data
+  public record StartedMigration(VolumeMigration migration, List<String> warnings, @Nullable Long transferredBytes) {
     /// The title of the migration, followed by the warnings.
     public String summary() {
-      return migration.policy().title() + CopyRun.suffix(warnings);
+      return migration.policy().title() + SnapshotCopyRun.suffix(warnings);
     }
   }
 
@@ -70,7 +70,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   public HostResults<MigrationStatus> list() throws IOException {
     var rows = new ArrayList<MigrationStatus>();
     var failures = new ArrayList<StorageSystemException>();
-    for (var migration : Migration.allOf(store.read())) {
+    for (var migration : VolumeMigration.allOf(store.read())) {
       try {
         rows.add(status(migration));
       } catch (StorageSystemException failure) {
@@ -86,8 +86,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public MigrationStatus status(Migration migration) throws StorageSystemException, IOException {
-    return sides(migration).status();
+  public MigrationStatus status(VolumeMigration migration) throws StorageSystemException, IOException {
+    return endpoints(migration).status();
   }
 
   /// Checks both pools, adds the policy, and takes the first snapshot.
@@ -95,19 +95,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws StorageSystemException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Started start(StorageAddress volume, Target target, String schedule)
+  public StartedMigration start(StorageAddress volume, Target target, String schedule)
       throws StorageSystemException, IOException, InterruptedException {
     var migrator = migrator(ProgressMonitor.none(), false);
     var names = context.readConfigured(volume.system());
     var proposal = migrator.propose(names, volume.path(), target, schedule, context.random());
-    var migration = proposal.sides().migration();
+    var migration = proposal.endpoints().migration();
     proposal.warnings().forEach(context::warn);
     if (context.dryRun()) {
       migrator.checkAddable(proposal);
-      return new Started(migration, proposal.warnings(), null);
+      return new StartedMigration(migration, proposal.warnings(), null);
     }
     context.warn("both pools passed the checks; adding policy '%s'".formatted(migration.id()));
-    return new Started(migration, proposal.warnings(), catchUp(migrator.start(proposal)));
+    return new StartedMigration(migration, proposal.warnings(), catchUp(migrator.start(proposal)));
   }
 
   /// Copies the last difference and switches to the new volume.
@@ -118,19 +118,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws StorageSystemException if the volume stays in use or the cutover fails
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Optional<MovedVolume> finish(Migration migration, Optional<Hook> stop, Duration timeout)
+  public Optional<MovedVolume> finish(VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
       throws StorageSystemException, IOException, InterruptedException {
-    var sides = sides(migration);
+    var endpoints = endpoints(migration);
     if (context.dryRun()) {
-      migrator(ProgressMonitor.none(), false).rehearse(sides, stop.isPresent() || timeout.isPositive());
+      migrator(ProgressMonitor.none(), false).validateFinish(endpoints, stop.isPresent() || timeout.isPositive());
       return Optional.empty();
     }
     return Optional.of(
         run(
-            sides,
+            endpoints,
             true,
             migrator ->
-                migrator.finish(sides, stop, timeout, stage -> context.warn(words(stage)))));
+                migrator.finish(endpoints, stop, timeout, stage -> context.warn(describe(stage)))));
   }
 
   /// Deletes the copies and snapshots of a migration, after confirmation.
@@ -139,9 +139,9 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public CancelledMigration cancel(Migration migration, String name)
+  public CancelledMigration cancel(VolumeMigration migration, String name)
       throws StorageSystemException, IOException, InterruptedException {
-    var sides = sides(migration);
+    var endpoints = endpoints(migration);
     if (context.dryRun()) {
       migrator(ProgressMonitor.none(), false).checkRemovable(migration);
       return new CancelledMigration(migration.id(), List.of());
@@ -149,68 +149,68 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     context.confirm(
         "the data copied from %s to %s will be deleted".formatted(name, migration.targetSystem()));
     return new CancelledMigration(
-        migration.id(), run(sides, true, migrator -> migrator.cancel(sides)));
+        migration.id(), run(endpoints, true, migrator -> migrator.cancel(endpoints)));
   }
 
   /// Takes a snapshot. Returns the bytes copied, or null if an agent copies it.
-  @Nullable Long catchUp(Sides sides) throws StorageSystemException, IOException, InterruptedException {
-    if (!context.hasAgent(sides.configuration())) {
+  @Nullable Long catchUp(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+    if (!context.hasAgent(endpoints.configuration())) {
       context.warn("taking and transferring a snapshot; if interrupted, run the same command to resume");
-      return run(sides, false, migrator -> migrator.catchUp(sides));
+      return run(endpoints, false, migrator -> migrator.catchUp(endpoints));
     }
     context.warn(
         "taking a snapshot for the agent to transfer; '%s' shows the progress"
             .formatted(RemedyAction.LIST_MIGRATIONS.of().command()));
     run(
-        sides,
+        endpoints,
         false,
         migrator -> {
-          migrator.snapshot(sides);
-          return sides;
+          migrator.snapshot(endpoints);
+          return endpoints;
         });
     return null;
   }
 
-  Sides sides(Migration migration) throws StorageSystemException, IOException {
-    return Sides.of(new Site(false), store.read(), migration);
+  Endpoints endpoints(VolumeMigration migration) throws StorageSystemException, IOException {
+    return Endpoints.of(new ServiceMigrationContext(false), store.read(), migration);
   }
 
-  private <T> T run(Sides sides, boolean audits, Migrator.Work<Migrator, T> work)
+  private <T> T run(Endpoints endpoints, boolean audits, VolumeMigrator.Work<VolumeMigrator, T> work)
       throws StorageSystemException, IOException, InterruptedException {
-    try (var progress = context.progress(Activity.MIGRATION)) {
+    try (var progress = context.progress(ProgressKind.MIGRATION)) {
       return work.with(migrator(progress, audits));
     } finally {
-      context.changed(sides.source().name());
-      if (sides.migration().settings().host().isEmpty()) {
-        context.changed(sides.target().name());
+      context.refresh(endpoints.source().name());
+      if (endpoints.migration().settings().host().isEmpty()) {
+        context.refresh(endpoints.target().name());
       }
     }
   }
 
-  private Migrator migrator(ProgressMonitor progress, boolean audits) throws IOException {
-    return new Migrator(new Site(audits), context.author(), context.time(), progress);
+  private VolumeMigrator migrator(ProgressMonitor progress, boolean audits) throws IOException {
+    return new VolumeMigrator(new ServiceMigrationContext(audits), context.author(), context.time(), progress);
   }
 
-  private static String words(Cutover.Stage stage) {
+  private static String describe(MigrationCutover.Stage stage) {
     return switch (stage) {
       case CHECKING -> "checking both pools";
       case CATCHING_UP -> "catching up while the volume is in use";
       case STOPPING_WRITER -> "running the command that stops the writer";
       case AWAITING_WRITER -> "waiting until the volume is unused";
       case FENCING -> "renaming the old volume to prevent further writes";
-      case CARRYING -> "transferring the final changes";
+      case TRANSFERRING -> "transferring the final changes";
       case COMPARING -> "checking for writes during the transfer";
       case CREATING -> "creating the new volume";
       case CONFIRMING -> "checking that the old volume is still unchanged";
-      case TIDYING -> "deleting the migration's snapshots and copies";
+      case CLEANING_UP -> "deleting the migration's snapshots and copies";
     };
   }
 
-  private final class Site implements Migrator.Site {
+  private final class ServiceMigrationContext implements VolumeMigrator.Environment {
     /// Whether the work writes the outcome of the whole request to the audit log.
     private final boolean audits;
 
-    Site(boolean audits) {
+    ServiceMigrationContext(boolean audits) {
       this.audits = audits;
     }
 
@@ -220,38 +220,38 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
 
     @Override
-    public void edit(String verb, String policy, Migrator.Edit edit)
+    public void edit(String verb, String policy, VolumeMigrator.Edit edit)
         throws StorageSystemException, IOException {
       new PolicyService(context)
-          .edit(store, reason, editor -> new PolicyService.Draft(verb, policy, edit.of(editor)));
+          .edit(store, reason, editor -> new PolicyService.EditedSources(verb, policy, edit.of(editor)));
     }
 
     @Override
-    public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
+    public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
       store.checkWritable(sources);
     }
 
     @Override
-    public HostSetup open(Configuration configuration, HostSettings host)
+    public ManagedHost open(Configuration configuration, HostSettings host)
         throws StorageSystemException, IOException {
       return context.open(configuration, host);
     }
 
     @Override
-    public AdmissionCheck guards(Sides sides) {
+    public AdmissionCheck guards(Endpoints endpoints) {
       return (system, change) -> {
-        var host = system.name().equals(sides.source().name()) ? sides.source() : sides.target();
-        return Guards.of(context, host, Optional.of(sides.configuration())).judge(system, change);
+        var host = system.name().equals(endpoints.source().name()) ? endpoints.source() : endpoints.target();
+        return ManualChangeChecks.of(context, host, Optional.of(endpoints.configuration())).check(system, change);
       };
     }
 
     /// The audit log must be closed before the configuration is changed.
     @Override
-    public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
+    public <T> T within(Endpoints endpoints, VolumeMigrator.Work<RunContext, T> work)
         throws StorageSystemException, IOException, InterruptedException {
-      context.requester().audited(audits);
-      try (var workspace = context.workspace(Optional.of(sides.configuration()))) {
-        return work.with(workspace.on(sides.source()));
+      context.requester().setAudited(audits);
+      try (var workspace = context.workspace(Optional.of(endpoints.configuration()))) {
+        return work.with(workspace.runContext(endpoints.source()));
       }
     }
 

@@ -4,8 +4,8 @@ import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
-import io.lumeo.service.OpenSystem;
-import io.lumeo.service.Requester;
+import io.lumeo.service.SystemHandle;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
@@ -22,16 +22,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the changes of one request through the change pipeline, with the options of its
-/// [Requester].
+/// [UserInteraction].
 public final class ChangeRunner {
   private final ServiceContext context;
-  private final Requester requester;
-  private final OpenSystem target;
+  private final UserInteraction requester;
+  private final SystemHandle target;
   private final List<ChangeResult> results = new ArrayList<>();
   private final Map<String, Boolean> confirmed = new HashMap<>();
   private @Nullable ChangeSet request;
 
-  private ChangeRunner(ServiceContext context, OpenSystem target) {
+  private ChangeRunner(ServiceContext context, SystemHandle target) {
     this.context = context;
     this.requester = context.requester();
     this.target = target;
@@ -39,41 +39,41 @@ public final class ChangeRunner {
 
   /// Builds a value from the current inventory. Called again if the pool changes concurrently.
   @FunctionalInterface
-  public interface Lookup<T> {
+  public interface InventoryFunction<T> {
     /// Builds the value.
     ///
     /// @throws StorageSystemException if a name cannot be resolved
     /// @throws IOException if the request is invalid
-    T in(VolumeNameResolver names) throws StorageSystemException, IOException;
+    T apply(VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
   /// Applies one change, or plans it in a dry run.
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport one(ServiceContext context, String system, Lookup<Change> change)
+  public static ChangeReport runOne(ServiceContext context, String system, InventoryFunction<Change> change)
       throws StorageSystemException, IOException {
-    return run(context, system, names -> ChangeSet.of(change.in(names)));
+    return run(context, system, names -> ChangeSet.of(change.apply(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport run(ServiceContext context, String system, Lookup<ChangeSet> changes)
+  public static ChangeReport run(ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
       throws StorageSystemException, IOException {
     var target = context.open(system);
     try {
       return new ChangeRunner(context, target).applyAll(changes);
     } finally {
-      context.changed(target.host().name());
+      context.refresh(target.host().name());
     }
   }
 
-  private ChangeReport applyAll(Lookup<ChangeSet> lookup) throws StorageSystemException, IOException {
+  private ChangeReport applyAll(InventoryFunction<ChangeSet> lookup) throws StorageSystemException, IOException {
     apply(inventory -> {
-      requester.audited(false);
-      request = lookup.in(target.naming().apply(inventory));
+      requester.setAudited(false);
+      request = lookup.apply(target.resolverFactory().apply(inventory));
       return request.changes().getFirst();
     });
     var all = Objects.requireNonNull(request);
@@ -82,26 +82,26 @@ public final class ChangeRunner {
         apply(_ -> next);
       }
     } catch (StorageSystemException | IOException failure) {
-      requester.partlyDone(new ChangeReport(results));
+      requester.onPartialCompletion(new ChangeReport(results));
       throw failure;
     }
     return report(all);
   }
 
-  private void apply(ChangeRequest.Wish wish) throws StorageSystemException, IOException {
-    results.add(PlanProgress.retrying(requester, progress -> attempt(wish, progress)));
+  private void apply(ChangeRequest.ChangeFactory factory) throws StorageSystemException, IOException {
+    results.add(PlanProgress.runWithRetries(requester, progress -> attempt(factory, progress)));
   }
 
-  private ChangeResult attempt(ChangeRequest.Wish wish, PlanProgress progress)
+  private ChangeResult attempt(ChangeRequest.ChangeFactory factory, PlanProgress progress)
       throws StorageSystemException, IOException {
     var system = target.host().system();
     var change =
-        new ChangeRequest(system, context.author(), wish)
+        new ChangeRequest(system, context.author(), factory)
             .reportingTo(progress)
             .confirmedBy(plan -> {
               boolean isBinding = confirm(plan);
-              requester.applying(plan.id());
-              requester.audited(true);
+              requester.onApply(plan.id());
+              requester.setAudited(true);
               progress.start();
               return isBinding;
             });
@@ -113,8 +113,8 @@ public final class ChangeRunner {
   }
 
   private AdmissionCheck.Verdict admit(StorageSystem system, Change change) throws StorageSystemException {
-    var verdict = Guards.of(context, target.host(), target.configuration()).judge(system, change);
-    requester.audited(verdict instanceof AdmissionCheck.Closed);
+    var verdict = ManualChangeChecks.of(context, target.host(), target.configuration()).check(system, change);
+    requester.setAudited(verdict instanceof AdmissionCheck.Rejected);
     return verdict;
   }
 
@@ -136,7 +136,7 @@ public final class ChangeRunner {
 
   private ChangeReport report(ChangeSet done) {
     var before = results.getFirst().inventory().orElseThrow();
-    var policies = new HostPolicies(target.host().name(), target.configuration());
+    var policies = new PolicyImpactAnalyzer(target.host().name(), target.configuration());
     var deleted = new ArrayList<Volume>();
     var deselections = new ArrayList<ChangeReport.Deselection>();
     for (var change : done.changes()) {
@@ -148,7 +148,7 @@ public final class ChangeRunner {
         deselections.addAll(policies.deselections(before.volume(uuid).orElseThrow(), name, before));
       }
     }
-    var idle = deleted.isEmpty() ? List.<String>of() : policies.onlyOf(deleted, before);
+    var idle = deleted.isEmpty() ? List.<String>of() : policies.policiesSelectingOnly(deleted, before);
     return new ChangeReport(results, done.summary(), done.hints(), idle, deselections);
   }
 }

@@ -23,17 +23,17 @@ public record ChangeSet(
     return new ChangeSet(changes, null, List.of(), null);
   }
 
-  public ChangeSet saying(String sentence) {
+  public ChangeSet withSummary(String sentence) {
     return new ChangeSet(changes, sentence, hints, loss);
   }
 
   /// Returns a copy with additional hints.
-  public ChangeSet hinting(Remedy... more) {
+  public ChangeSet withHints(Remedy... more) {
     return new ChangeSet(
         changes, summary, Stream.concat(hints.stream(), Stream.of(more)).toList(), loss);
   }
 
-  public ChangeSet losing(String sentence) {
+  public ChangeSet withLoss(String sentence) {
     return new ChangeSet(changes, summary, hints, sentence);
   }
 }

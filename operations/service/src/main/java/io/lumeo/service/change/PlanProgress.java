@@ -2,8 +2,8 @@ package io.lumeo.service.change;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.service.Activity;
-import io.lumeo.service.Requester;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,32 +13,32 @@ import org.jspecify.annotations.Nullable;
 final class PlanProgress implements ProgressMonitor {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
-  private final Requester requester;
+  private final UserInteraction requester;
   private final ProgressMonitor listener;
   private volatile @Nullable Long startNanos;
 
-  private PlanProgress(Requester requester, ProgressMonitor listener) {
+  private PlanProgress(UserInteraction requester, ProgressMonitor listener) {
     this.requester = requester;
     this.listener = listener;
   }
 
   @FunctionalInterface
-  interface Work<T> {
+  interface PlanAttempt<T> {
     T run(PlanProgress progress) throws StorageSystemException, IOException;
   }
 
   /// Runs the work. An attempt that finds its object busy has changed nothing, so it is repeated.
-  static <T> T retrying(Requester requester, Work<T> work) throws StorageSystemException, IOException {
+  static <T> T runWithRetries(UserInteraction requester, PlanAttempt<T> work) throws StorageSystemException, IOException {
     var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
     while (true) {
-      try (var listener = requester.progress(Activity.STEPS)) {
+      try (var listener = requester.progress(ProgressKind.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
       } catch (StorageSystemException.Busy busy) {
-        if (requester.busyTimeout().isZero() || requester.stop().isAsked() || !retries.awaitNextAttempt()) {
+        if (requester.busyTimeout().isZero() || requester.stop().isRequested() || !retries.awaitNextAttempt()) {
           throw busy;
         }
       } catch (StorageSystemException.Cancelled cancelled) {
-        throw requester.timeout() == null || requester.stop().isAsked()
+        throw requester.timeout() == null || requester.stop().isRequested()
             ? cancelled
             : new StorageSystemException.TimedOut("timed out: " + cancelled.getMessage());
       }

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 /// because parsing them per volume dominated the cost of a listing.
 ///
 /// @param system the inventory without its volumes
-/// @param templates volumes in which the fields of a [Row] are blank
+/// @param templates volumes in which the fields of a [InventoryRow] are blank
 /// @param rows one per volume
-public record InventoryPage(Inventory system, List<Volume> templates, List<Row> rows) {
-  private static final Row BLANK =
-      new Row(0, "", "", null, null, 0, Collections.emptySortedSet(), null, null);
+public record InventoryPage(Inventory system, List<Volume> templates, List<InventoryRow> rows) {
+  private static final InventoryRow BLANK =
+      new InventoryRow(0, "", "", null, null, 0, Collections.emptySortedSet(), null, null);
 
   /// The per-volume fields.
   ///
   /// @param template the index of the template with the remaining fields
   /// @param usedBytes data usage; 0 if the volume reports none
-  public record Row(
+  public record InventoryRow(
       int template,
       String uuid,
       String name,
@@ -37,9 +37,9 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
       @Nullable String address,
       @Nullable Long sequence) {
 
-    private static Row of(Volume volume, int template) {
+    private static InventoryRow of(Volume volume, int template) {
       var data = volume.data();
-      return new Row(
+      return new InventoryRow(
           template,
           volume.uuid(),
           volume.storedName(),
@@ -60,27 +60,27 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
     }
 
     /// Combines this row with a template.
-    private Volume filling(Volume like) {
-      var data = like.data();
-      var attributes = like.attributes();
+    private Volume toVolume(Volume prototype) {
+      var data = prototype.data();
+      var attributes = prototype.attributes();
       return new Volume(
           uuid,
           name,
-          like.pool(),
-          like.kind(),
-          like.sizeBytes(),
-          like.path(),
+          prototype.pool(),
+          prototype.kind(),
+          prototype.sizeBytes(),
+          prototype.path(),
           data == null ? null : new SpaceUsage(data.sizeBytes(), usedBytes),
           origin,
           createdAt,
           tags,
-          like.active(),
-          like.open(),
-          like.readOnly(),
-          like.fileSystem(),
-          like.health(),
-          like.capabilities(),
-          like.layout(),
+          prototype.active(),
+          prototype.open(),
+          prototype.readOnly(),
+          prototype.fileSystem(),
+          prototype.health(),
+          prototype.capabilities(),
+          prototype.layout(),
           new Volume.Attributes(
               address,
               attributes.quotaBytes(),
@@ -102,10 +102,10 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
   /// The page with these volumes of an inventory.
   public static InventoryPage of(Inventory all, List<Volume> volumes) {
     var templates = new LinkedHashMap<Volume, Integer>();
-    var rows = new ArrayList<Row>();
+    var rows = new ArrayList<InventoryRow>();
     for (var volume : volumes) {
-      int template = templates.computeIfAbsent(BLANK.filling(volume), _ -> templates.size());
-      rows.add(Row.of(volume, template));
+      int template = templates.computeIfAbsent(BLANK.toVolume(volume), _ -> templates.size());
+      rows.add(InventoryRow.of(volume, template));
     }
     var system = JsonRecordMapper.with(all, "volumes", List.of());
     return new InventoryPage(system, List.copyOf(templates.keySet()), rows);
@@ -114,7 +114,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
   List<Volume> volumes() {
     var volumes = new ArrayList<Volume>(rows.size());
     for (var row : rows) {
-      volumes.add(row.filling(templates.get(row.template())).resolveAlias());
+      volumes.add(row.toVolume(templates.get(row.template())).resolveAlias());
     }
     return volumes;
   }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// its own.
 public final class NetworkNamespace {
   /// The namespace of this process; null if the kernel has no network namespaces.
-  public static final @Nullable String OWN = read("self");
+  public static final @Nullable String CURRENT = read("self");
 
   private NetworkNamespace() {}
 

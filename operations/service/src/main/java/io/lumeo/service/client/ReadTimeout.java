@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A read timeout with periodic liveness checks.
 ///
-/// @param step the idle time between liveness checks
+/// @param probeInterval the idle time between liveness checks
 /// @param limit the maximum idle time of a live server; null for no limit
 /// @param probe the liveness check
-record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
+record ReadTimeout(Duration probeInterval, @Nullable Duration limit, LivenessProbe probe) {
   /// A liveness check of a server.
   @FunctionalInterface
-  interface Probe {
+  interface LivenessProbe {
     /// Checks that the server is alive.
     ///
     /// @throws IOException if it does not respond
@@ -37,7 +37,7 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
             return input(super.getInputStream());
           }
         };
-    socket.setSoTimeout(Math.toIntExact(step.toMillis()));
+    socket.setSoTimeout(Math.toIntExact(probeInterval.toMillis()));
     socket.setTcpNoDelay(true);
     return socket;
   }
@@ -51,7 +51,7 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
           try {
             return in.read(target, from, lengthBytes);
           } catch (SocketTimeoutException _) {
-            bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+            checkSilence(Duration.ofNanos(System.nanoTime() - begunNanos));
           }
         }
       }
@@ -59,7 +59,7 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
   }
 
   /// Throws unless the client should keep waiting.
-  void bear(Duration silence) throws IOException {
+  void checkSilence(Duration silence) throws IOException {
     if (limit != null && silence.compareTo(limit) >= 0) {
       throw new SocketTimeoutException("no response for %d s".formatted(silence.toSeconds()));
     }

@@ -48,7 +48,7 @@ public record RunningServer(
 
   /// The timeout of the liveness check. A dead server refuses at once, so only a stopped or
   /// overloaded one is waited for.
-  static final Duration HEALTH_LIMIT = Duration.ofMinutes(1);
+  static final Duration HEALTH_TIMEOUT = Duration.ofMinutes(1);
 
   /// The field with the device and inode of the directory. A path would differ in a container.
   private static final String DIRECTORY_INODE = "directoryInode";
@@ -63,13 +63,13 @@ public record RunningServer(
   ///     another network namespace
   /// @throws StorageException.Denied if the file is not trusted
   public static Optional<RunningServer> find(Path directory) throws IOException {
-    return find(directory, HEALTH_LIMIT);
+    return find(directory, HEALTH_TIMEOUT);
   }
 
-  static Optional<RunningServer> find(Path directory, Duration healthLimit) throws IOException {
+  static Optional<RunningServer> find(Path directory, Duration healthTimeout) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       var written = read(dir, directory);
-      return written.isPresent() && written.get().isAlive(dir, directory, healthLimit)
+      return written.isPresent() && written.get().isAlive(dir, directory, healthTimeout)
           ? written
           : Optional.empty();
     } catch (NoSuchFileException _) {
@@ -102,7 +102,7 @@ public record RunningServer(
   /// Contacts the server even if its PID does not exist here: a container has its own PID
   /// namespace.
   private boolean isAlive(TrustedDirectory dir, Path directory, Duration limit) throws IOException {
-    if (networkNamespace != null && !networkNamespace.equals(NetworkNamespace.OWN)) {
+    if (networkNamespace != null && !networkNamespace.equals(NetworkNamespace.CURRENT)) {
       requireGone(networkNamespace, dir, directory);
       return false;
     }
@@ -155,7 +155,7 @@ public record RunningServer(
   ///
   /// @throws IOException if no server or a different one responds
   void requireAlive(Duration limit) throws IOException {
-    if (!ServerClient.health(rest(), limit).instance().equals(instance)) {
+    if (!PoolServerClient.health(rest(), limit).instance().equals(instance)) {
       throw new IOException("a different server is listening on its port");
     }
   }

@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Manages the S3 access keys of a cluster. A key is identified by its name or ID.
-public record AccessKeyService(ChosenCluster cluster) {
+public record AccessKeyService(SelectedCluster cluster) {
   /// Lists the access keys.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   public List<AccessKeyView> list() throws StorageSystemException {
-    return with("list the keys", AccessKeyStore::list);
+    return withKeys("list the keys", AccessKeyStore::list);
   }
 
   /// Creates a key. Its secret is returned only here.
@@ -34,8 +34,8 @@ public record AccessKeyService(ChosenCluster cluster) {
     return cluster.change(
         "key.create",
         "keys/" + name,
-        "create access key %s with role %s for %s".formatted(name, JsonRecordMapper.enumName(role), reach(limits)),
-        () -> with("create the key", keys -> keys.create(name, role, limits, validFor)));
+        "create access key %s with role %s for %s".formatted(name, JsonRecordMapper.enumName(role), describePrefixes(limits)),
+        () -> withKeys("create the key", keys -> keys.create(name, role, limits, validFor)));
   }
 
   /// Enables a key that a restore has suspended.
@@ -44,13 +44,13 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @throws IOException if the audit log cannot be written
   public AccessKey confirm(String name) throws StorageSystemException, IOException {
 
-    var key = with("confirm the key", keys -> keys.get(name));
+    var key = withKeys("confirm the key", keys -> keys.get(name));
     cluster.change(
         "key.confirm",
         "keys/" + key.name(),
         "confirm the access key %s, %s".formatted(key.name(), key.id()),
         () ->
-            with(
+            withKeys(
                 "confirm the key",
                 keys -> {
                   keys.confirm(key);
@@ -65,14 +65,14 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public AccessKey revoke(String name) throws StorageSystemException, IOException {
 
-    var key = with("revoke the key", keys -> keys.get(name));
+    var key = withKeys("revoke the key", keys -> keys.get(name));
     cluster.context().confirm("clients that use key '%s' will lose access".formatted(key.name()));
     cluster.change(
         "key.delete",
         "keys/" + key.name(),
         "revoke the access key %s, %s".formatted(key.name(), key.id()),
         () ->
-            with(
+            withKeys(
                 "revoke the key",
                 keys -> {
                   keys.revoke(key);
@@ -82,21 +82,21 @@ public record AccessKeyService(ChosenCluster cluster) {
   }
 
   /// Describes the limits of a key.
-  public static String reach(List<String> prefixes) {
+  public static String describePrefixes(List<String> prefixes) {
     return prefixes.isEmpty() ? "all buckets" : String.join(" ", prefixes);
   }
 
-  private interface Work<T> {
-    T with(AccessKeyStore keys) throws IOException;
+  private interface KeyOperation<T> {
+    T run(AccessKeyStore keys) throws IOException;
   }
 
-  private <T> T with(String what, Work<T> work) throws StorageSystemException {
+  private <T> T withKeys(String action, KeyOperation<T> work) throws StorageSystemException {
     try {
       return cluster
           .administration()
-          .withFiles(what, files -> work.with(new AccessKeyStore(files, InstantSource.system())));
+          .withFiles(action, files -> work.run(new AccessKeyStore(files, InstantSource.system())));
     } catch (IOException e) {
-      throw ClusterAdmin.failure(what, e);
+      throw ClusterAdmin.failure(action, e);
     }
   }
 }

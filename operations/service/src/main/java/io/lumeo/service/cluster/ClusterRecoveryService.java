@@ -9,8 +9,8 @@ import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.Activity;
-import io.lumeo.service.local.Variables;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.local.EnvironmentVariables;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -20,34 +20,34 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Backs up a cluster, and recovers it after a restore or a loss of replicas.
-public record ClusterRecoveryService(ChosenCluster cluster) {
+public record ClusterRecoveryService(SelectedCluster cluster) {
   /// The result of salvaging a volume.
   ///
   /// @param extents the extents without a replica
   /// @param summary describes the effect, even if there are none
-  public record Salvaged(List<ExtentView> extents, String summary) {}
+  public record SalvageResult(List<ExtentView> extents, String summary) {}
 
   /// Takes a backup, and then deletes expired ones.
   ///
-  /// @param where a directory or `s3://BUCKET/PREFIX`
+  /// @param location a directory or `s3://BUCKET/PREFIX`
   /// @param data whether to include volumes and files
   /// @param keep null to delete none
   /// @param done receives the backup before older ones are deleted
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
-      String where,
-      Variables variables,
+      String location,
+      EnvironmentVariables variables,
       boolean data,
       @Nullable Duration keep,
       Consumer<BackupSummary> done)
       throws StorageSystemException, IOException {
 
     var kind = data ? BackupKind.DATA : BackupKind.METADATA;
-    try (var place = BackupLocation.of(where, variables::get)) {
+    try (var place = BackupLocation.of(location, variables::get)) {
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       BackupSummary taken;
-      try (var bar = cluster.context().progress(Activity.STEPS)) {
+      try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
         taken =
             cluster.change(
                 "cluster.backup",
@@ -57,7 +57,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
       }
       done.accept(taken);
       if (keep != null) {
-        try (var bar = cluster.context().progress(Activity.STEPS)) {
+        try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
           place.expire(kind, taken.takenAt().minus(keep), bar);
         }
       }
@@ -69,14 +69,14 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// @param discard whether those extents read as zeroes instead of failing
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public Salvaged salvage(StorageAddress volume, boolean discard) throws StorageSystemException, IOException {
+  public SalvageResult salvage(StorageAddress volume, boolean discard) throws StorageSystemException, IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
-      return new Salvaged(
+      return new SalvageResult(
           lost, "every extent of %s has a replica; nothing was changed".formatted(volume));
     }
-    var what =
+    var description =
         "%d extents of %s %s"
             .formatted(
                 lost.size(),
@@ -90,21 +90,21 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
         .context()
         .confirm(
             "%s; %s must be stopped or have lost the data, not merely be unreachable"
-                .formatted(what, String.join(", ", nodes)));
+                .formatted(description, String.join(", ", nodes)));
     cluster.change(
         "cluster.salvage",
         "volumes/" + uuid,
-        what,
+        description,
         () -> cluster.administration().salvage(uuid, lost, discard));
-    return new Salvaged(lost, what);
+    return new SalvageResult(lost, description);
   }
 
   /// Lets a restore proceed without these datanodes, after confirmation.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void restoreWithout(List<String> leftOut) throws StorageSystemException, IOException {
-    var names = String.join(", ", leftOut);
+  public void restoreWithout(List<String> excluded) throws StorageSystemException, IOException {
+    var names = String.join(", ", excluded);
     cluster
         .context()
         .confirm(
@@ -115,24 +115,24 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
         "cluster.restore",
         "cluster",
         "restore without " + names,
-        () -> cluster.administration().restore(leftOut));
+        () -> cluster.administration().restore(excluded));
   }
 
   /// The state of a restore.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public RestoreReport restore(List<String> leftOut) throws StorageSystemException {
-    return cluster.administration().restore(leftOut);
+  public RestoreReport restore(List<String> excluded) throws StorageSystemException {
+    return cluster.administration().restore(excluded);
   }
 
   /// Creates a volume from orphan extents, and returns its UUID.
   ///
-  /// @param over the snapshot that it was cloned from, or null
+  /// @param baseSnapshot the snapshot that it was cloned from, or null
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String adopt(String found, String name, @Nullable String over)
+  public String adopt(String found, String name, @Nullable String baseSnapshot)
       throws StorageSystemException, IOException {
-    var base = over == null ? null : cluster.uuidOf(over);
+    var base = baseSnapshot == null ? null : cluster.uuidOf(baseSnapshot);
     return cluster.change(
         "cluster.adopt",
         "cluster",
@@ -150,17 +150,17 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
     }
-    var order = new FileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
+    var options = new FileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
-    try (var bar = cluster.context().progress(Activity.STEPS)) {
+    try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
       var administration = cluster.administration();
       return dryRun
-          ? administration.recoverFiles(order, bar)
+          ? administration.recoverFiles(options, bar)
           : cluster.change(
               "cluster.recover-files",
               "cluster",
-              "recover files " + (inPlace ? "in place" : "into " + order.directory()),
-              () -> administration.recoverFiles(order, bar));
+              "recover files " + (inPlace ? "in place" : "into " + options.directory()),
+              () -> administration.recoverFiles(options, bar));
     }
   }
 
@@ -184,11 +184,11 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public RestoreReport discard(String found) throws StorageSystemException, IOException {
-    cluster.context().confirm(loss(restore(List.of()), found));
+    cluster.context().confirm(describeLoss(restore(List.of()), found));
     return discard(cluster, found);
   }
 
-  private static RestoreReport discard(ChosenCluster cluster, String found)
+  private static RestoreReport discard(SelectedCluster cluster, String found)
       throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.discard",
@@ -200,7 +200,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// Describes the data lost by discarding an item.
   ///
   /// @throws StorageSystemException.NotFound if the report does not list it
-  private static String loss(RestoreReport report, String id) throws StorageSystemException {
+  private static String describeLoss(RestoreReport report, String id) throws StorageSystemException {
     if (report.staleDatanodes().contains(id)) {
       return "all replicas on %s will be deleted, including those newer than the cluster's"
           .formatted(id);
@@ -211,7 +211,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
     return report.orphans().stream()
         .filter(found -> found.id().equals(id))
         .map(found ->
-            "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), meaning(found)))
+            "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), describeOrphan(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
@@ -220,7 +220,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Describes the origin of orphan extents.
-  public static String meaning(RestoreReport.OrphanGroup found) {
+  public static String describeOrphan(RestoreReport.OrphanGroup found) {
     return switch (found.kind()) {
       case NEW_VOLUME -> "a volume or files created after the backup";
       case FRAGMENTS -> "fragments of files erasure-coded after the backup";

@@ -23,11 +23,11 @@ import java.util.function.Consumer;
 
 /// Inspects a cluster and changes its nodes. A change returns when the masters have accepted it;
 /// [#status] shows the work that follows.
-public record ClusterService(ChosenCluster cluster) {
+public record ClusterService(SelectedCluster cluster) {
   /// The plan of a rolling upgrade.
   ///
   /// @param commands the restart command for each step
-  public record Upgrade(String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
+  public record UpgradePlan(String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
 
   /// Returns the cluster's status.
   ///
@@ -125,7 +125,7 @@ public record ClusterService(ChosenCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String newToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException, IOException {
+  public String createJoinToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
@@ -175,7 +175,7 @@ public record ClusterService(ChosenCluster cluster) {
         "nodes/" + node,
         "remove " + node,
         () -> cluster.administration().remove(node));
-    cluster.context().changed(cluster.system().name());
+    cluster.context().refresh(cluster.system().name());
   }
 
   /// Revokes the certificate of a node or an administrator, after confirmation.
@@ -183,12 +183,12 @@ public record ClusterService(ChosenCluster cluster) {
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public void revoke(PeerIdentity peer) throws StorageSystemException, IOException {
-    var whose = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
-    cluster.context().confirm(whose + " will be revoked");
+    var certificate = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
+    cluster.context().confirm(certificate + " will be revoked");
     cluster.change(
         "cluster.revoke",
         "cluster",
-        "revoke " + whose,
+        "revoke " + certificate,
         () -> {
           cluster.administration().revoke(peer);
           return peer;
@@ -200,20 +200,20 @@ public record ClusterService(ChosenCluster cluster) {
   /// @param all whether to include nodes that already run this version
   /// @throws StorageSystemException if the cluster is unhealthy or a restart fails
   /// @throws IOException if the audit log cannot be written
-  public Upgrade upgrade(RestartCommand restart, boolean all, Consumer<String> progress)
+  public UpgradePlan upgrade(NodeRestartCommand restart, boolean all, Consumer<String> progress)
       throws StorageSystemException, IOException {
     var stop = cluster.context().requester().stop();
     var upgrade =
         cluster
             .administration()
             .upgrade(
-                new RollingUpgrade.Settings(restart, restart.deadline(), progress, stop::isAsked));
+                new RollingUpgrade.Settings(restart, restart.deadline(), progress, stop::isRequested));
     var plan = upgrade.plan(all);
     var lines = new ArrayList<String>();
     for (var step : plan) {
-      lines.add("%s # runs %s".formatted(HostCommand.of(restart.wordsFor(step)), step.currentVersion()));
+      lines.add("%s # runs %s".formatted(HostCommand.of(restart.argumentsFor(step)), step.currentVersion()));
     }
-    var result = new Upgrade(SoftwareVersion.CURRENT.toString(), plan, lines);
+    var result = new UpgradePlan(SoftwareVersion.CURRENT.toString(), plan, lines);
     if (!plan.isEmpty() && !cluster.context().dryRun()) {
       stop.arm();
       cluster.change(

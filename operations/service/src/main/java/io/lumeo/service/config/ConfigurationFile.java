@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -35,10 +35,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// and a file over a pool directory.
   ///
   /// @throws IOException if the directory has no pool or is untrusted
-  public static ConfigurationFile chosen(
+  public static ConfigurationFile select(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment)
       throws IOException {
-    var pool = chosenPool(named, directory, environment);
+    var pool = selectedPool(named, directory, environment);
     if (named != null || pool.isEmpty()) {
       return of(named, environment);
     }
@@ -47,7 +47,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   }
 
   /// The pool directory that these options select, if any.
-  public static Optional<Path> chosenPool(
+  public static Optional<Path> selectedPool(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment) {
     boolean isNamed = named != null || environment.environment().apply("LUMEO_CONFIG").isPresent();
     return directory.isPresent() || isNamed ? directory : environment.poolDirectory();
@@ -67,9 +67,9 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
                     .environment()
                     .apply("LUMEO_CONFIG")
                     .map(Path::of)
-                    .orElse(environment.usualConfiguration()));
+                    .orElse(environment.defaultConfiguration()));
     if (file.pool().isPresent() && Files.exists(file.path)) {
-      PoolConfiguration.followIfMoved(file.pool().get());
+      PoolConfiguration.relocateIfMoved(file.pool().get());
     }
     return file;
   }
@@ -77,17 +77,17 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The directory of the pool whose own configuration this is.
   private Optional<Path> pool() {
     return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
-        .filter(dir -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.holdsPool(dir));
+        .filter(dir -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.containsPool(dir));
   }
 
   /// Reads the configuration. Returns empty if it is given as `none` or the default file does not
   /// exist.
   ///
   /// @throws StorageException.InvalidArgument if it is invalid
-  public static Optional<Configuration> ifThere(
+  public static Optional<Configuration> readIfPresent(
       @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = of(named, environment);
-    var optional = file.path.equals(environment.usualConfiguration());
+    var optional = file.path.equals(environment.defaultConfiguration());
     if (file.path.equals(NONE) || (optional && Files.notExists(file.path))) {
       return Optional.empty();
     }
@@ -125,38 +125,38 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// @throws StorageException.InvalidArgument with the first error, if it is invalid
   public Configuration read() throws IOException {
     return switch (new ConfigurationReader().read(sources())) {
-      case ReadResult.Valid(var configuration) ->
-          isUnwritten ? configuration : configuration.readFrom(path);
-      case ReadResult.Refused(var mistakes) ->
+      case ConfigParseResult.Valid(var configuration) ->
+          isUnwritten ? configuration : configuration.withFile(path);
+      case ConfigParseResult.Invalid(var errors) ->
           throw new StorageException.InvalidArgument(
-              mistakes.getFirst().toString(),
+              errors.getFirst().toString(),
               RemedyAction.CHECK_CONFIG
                   .of(path)
-                  .withInstruction("'{command}' lists all errors (" + mistakes.size() + ")"));
+                  .withInstruction("'{command}' lists all errors (" + errors.size() + ")"));
     };
   }
 
   /// Parses sources as if they were this configuration's files.
   ///
   /// @throws StorageException.InvalidArgument if they are invalid
-  public Configuration parse(List<SourceText> sources) throws StorageException {
+  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
-      case ReadResult.Valid(var configuration) -> configuration;
-      case ReadResult.Refused(var mistakes) -> throw refused(mistakes);
+      case ConfigParseResult.Valid(var configuration) -> configuration;
+      case ConfigParseResult.Invalid(var errors) -> throw invalid(errors);
     };
   }
 
-  public StorageException refused(List<Mistake> mistakes) {
+  public StorageException invalid(List<ConfigError> errors) {
     return new StorageException.InvalidArgument(
-        mistakes.size() == 1
-            ? "%s is invalid: %s".formatted(path, mistakes.getFirst())
+        errors.size() == 1
+            ? "%s is invalid: %s".formatted(path, errors.getFirst())
             : "%s has %d errors; the first is %s"
-                .formatted(path, mistakes.size(), mistakes.getFirst()));
+                .formatted(path, errors.size(), errors.getFirst()));
   }
 
   /// Reads the configuration; empty if it is invalid.
-  Optional<Configuration> ifValid() throws IOException {
-    return new ConfigurationReader().read(sources()) instanceof ReadResult.Valid(var configuration)
+  Optional<Configuration> readIfValid() throws IOException {
+    return new ConfigurationReader().read(sources()) instanceof ConfigParseResult.Valid(var configuration)
         ? Optional.of(configuration)
         : Optional.empty();
   }
@@ -164,10 +164,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The contents of all its files.
   ///
   /// @throws IOException if they cannot be read
-  public List<SourceText> sources() throws IOException {
+  public List<ConfigFileText> sources() throws IOException {
     return isUnwritten
         ? List.of(
-            new SourceText(
+            new ConfigFileText(
                 PoolConfiguration.FILE, PoolConfiguration.initialText(pool().orElseThrow())))
         : directory().read();
   }
@@ -175,7 +175,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// Writes the default file if necessary, so that it can be edited.
   ///
   /// @throws IOException if it cannot be written
-  public ConfigurationFile written() throws IOException {
+  public ConfigurationFile ensureWritten() throws IOException {
     if (isUnwritten) {
       PoolConfiguration.prepare(pool().orElseThrow());
     }

@@ -3,7 +3,7 @@ package io.lumeo.service.config;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.storage.StorageSystemException;
@@ -23,7 +23,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   ///
   /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationFile fileOf(String system) throws IOException {
-    return ConfigurationFile.chosen(namedFile(system), directory(system), environment);
+    return ConfigurationFile.select(namedFile(system), directory(system), environment);
   }
 
   /// The system's entry in a configuration.
@@ -31,8 +31,8 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   /// @throws IOException if no single entry matches
   public HostSettings hostOf(String system, Configuration configuration) throws IOException {
     if (isHostName(system)) {
-      new ConfiguredHosts(environment)
-          .checkNotOnlyFound(system, configuration.hosts(), fileOf(system).path());
+      new HostResolver(environment)
+          .rejectUnconfigured(system, configuration.hosts(), fileOf(system).path());
     }
     return host(system, pool(system), configuration);
   }
@@ -44,17 +44,17 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   public VolumeNameResolver names(String system) throws StorageSystemException, IOException {
     var file = fileOf(system);
     if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {
-      throw file.missing(new ConfiguredHosts(environment).firstEntry(system));
+      throw file.missing(new HostResolver(environment).suggestedEntry(system));
     }
     var configuration = file.read();
     var host = hostOf(system, configuration);
-    var setup = new ConfiguredHosts(environment).setup(host, configuration.state(), false);
+    var setup = new HostResolver(environment).setup(host, configuration.state(), false);
     var name = system.isEmpty() ? pool(system).map(StorageAddress::systemOf).orElse(host.name()) : system;
     return new VolumeNameResolver(setup.system().basicInventory(), system, name);
   }
 
   private Optional<Path> pool(String system) throws IOException {
-    return ConfigurationFile.chosenPool(namedFile(system), directory(system), environment);
+    return ConfigurationFile.selectedPool(namedFile(system), directory(system), environment);
   }
 
   private Optional<Path> directory(String system) {
@@ -71,12 +71,12 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     if (!isHostName(system)) {
       return named;
     }
-    var usual =
+    var defaults =
         Files.exists(ConfigurationFile.of(named, environment).path())
-            ? ConfigurationFile.ifThere(named, environment)
+            ? ConfigurationFile.readIfPresent(named, environment)
             : Optional.<Configuration>empty();
-    var hosts = usual.map(Configuration::hosts).orElse(List.of());
-    return system.equals("local") || hosts.contains(ConfiguredHosts.settings(system, hosts))
+    var hosts = defaults.map(Configuration::hosts).orElse(List.of());
+    return system.equals("local") || hosts.contains(HostResolver.settings(system, hosts))
         ? ConfigurationFile.of(named, environment).path()
         : named;
   }
@@ -89,11 +89,11 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
       return PoolConfiguration.requireHost(configuration, pool.get());
     }
     var name = isHostName(system) ? system : null;
-    var meant = ConfiguredHosts.settings(name, configuration.hosts());
-    if (configuration.hosts().contains(meant)) {
-      return meant;
+    var resolved = HostResolver.settings(name, configuration.hosts());
+    if (configuration.hosts().contains(resolved)) {
+      return resolved;
     }
-    var candidates = ConfiguredHosts.called(name, configuration.hosts());
+    var candidates = HostResolver.selectByName(name, configuration.hosts());
     if (candidates.size() != 1) {
       throw new StorageException.InvalidArgument(
           "the configuration has %d hosts; specify one as HOST:NAME"

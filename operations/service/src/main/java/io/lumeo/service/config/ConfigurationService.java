@@ -5,9 +5,9 @@ import io.lumeo.configuration.ConfigurationDiff;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
@@ -22,8 +22,8 @@ public record ConfigurationService(ServiceContext context) {
   /// The main file, with its secrets.
   ///
   /// @param version the number of the active version, or of the requested one
-  /// @param mistakes the errors that keep the files from being activated
-  public record ConfigurationView(String text, int version, List<Mistake> mistakes) {}
+  /// @param errors the errors that keep the files from being activated
+  public record ConfigurationView(String text, int version, List<ConfigError> errors) {}
 
   /// Returns the current main file.
   ///
@@ -51,8 +51,8 @@ public record ConfigurationService(ServiceContext context) {
   /// The errors that the configuration would have with this main file.
   ///
   /// @throws IOException if the other files cannot be read
-  public List<Mistake> check(String text) throws IOException {
-    return mistakes(with(text));
+  public List<ConfigError> check(String text) throws IOException {
+    return errors(withMainFile(text));
   }
 
   /// Replaces the main file and activates the result. A dry run returns version 0.
@@ -61,7 +61,7 @@ public record ConfigurationService(ServiceContext context) {
   public ConfigurationView replace(String text, String reason) throws IOException {
     var store = store();
     synchronized (store.monitor()) {
-      var sources = with(text);
+      var sources = withMainFile(text);
       if (context.dryRun()) {
         store.parse(sources);
         return view(sources, 0);
@@ -143,22 +143,22 @@ public record ConfigurationService(ServiceContext context) {
     return context.configurationStore("");
   }
 
-  private static ConfigurationView view(List<SourceText> sources, int version) {
-    return new ConfigurationView(sources.getFirst().text(), version, mistakes(sources));
+  private static ConfigurationView view(List<ConfigFileText> sources, int version) {
+    return new ConfigurationView(sources.getFirst().text(), version, errors(sources));
   }
 
-  private static List<Mistake> mistakes(List<SourceText> sources) {
+  private static List<ConfigError> errors(List<ConfigFileText> sources) {
     // A request is interrupted at its deadline.
     return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
-      case ReadResult.Valid _ -> List.of();
-      case ReadResult.Refused(var mistakes) -> mistakes;
+      case ConfigParseResult.Valid _ -> List.of();
+      case ConfigParseResult.Invalid(var errors) -> errors;
     };
   }
 
   /// The files with another main one.
-  private List<SourceText> with(String text) throws IOException {
+  private List<ConfigFileText> withMainFile(String text) throws IOException {
     var sources = new ArrayList<>(store().sources());
-    sources.set(0, new SourceText(sources.getFirst().file(), text));
+    sources.set(0, new ConfigFileText(sources.getFirst().file(), text));
     return sources;
   }
 
@@ -175,7 +175,7 @@ public record ConfigurationService(ServiceContext context) {
         RemedyAction.APPLY_CONFIG.of().withInstruction("create the first version with '{command}'"));
   }
 
-  static List<SourceText> sources(ConfigurationHistory history, int number)
+  static List<ConfigFileText> sources(ConfigurationHistory history, int number)
       throws StorageException {
     return history
         .sources(number)

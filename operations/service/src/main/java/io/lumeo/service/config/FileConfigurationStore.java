@@ -1,6 +1,6 @@
 package io.lumeo.service.config;
 
-import io.lumeo.agent.process.Signals;
+import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -8,12 +8,12 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigurationSource;
+import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import java.util.function.Function;
 public record FileConfigurationStore(ProcessEnvironment environment, ConfigurationFile file)
     implements ConfigurationStore {
   private static final int RELOAD_POLLS = 600;
-  private static final Duration BETWEEN_POLLS = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   @Override
   public Optional<Path> path() {
@@ -42,12 +42,12 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public List<SourceText> sources() throws IOException {
+  public List<ConfigFileText> sources() throws IOException {
     return current().sources();
   }
 
   @Override
-  public Configuration parse(List<SourceText> sources) throws StorageException {
+  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
     return file.parse(sources);
   }
 
@@ -58,7 +58,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
     if (!current().isUnwritten()) {
       current().directory().checkReplaceable(sources);
     }
@@ -72,13 +72,13 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// The active version, if it consists of exactly these sources.
   ///
   /// @throws IOException if the sources are invalid or the history cannot be read
-  public Optional<Version> latestIfSame(List<SourceText> sources) throws IOException {
+  public Optional<Version> latestIfSame(List<ConfigFileText> sources) throws IOException {
     return environment
         .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
         .flatMap(version -> version);
   }
 
-  private static Optional<Version> latestIfSame(Database database, List<SourceText> sources) {
+  private static Optional<Version> latestIfSame(StateDatabase database, List<ConfigFileText> sources) {
     var history = ConfigurationHistory.view(database);
     return history.versions().stream()
         .findFirst()
@@ -89,9 +89,9 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   ///
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Version apply(String reason) throws IOException {
-    var sources = file.written().directory().read();
+    var sources = file.ensureWritten().directory().read();
     var configuration = file.parse(sources);
-    var agent = environment.agentOf(configuration);
+    var agent = environment.agentPid(configuration);
     return agent.isPresent()
         ? throughAgent(agent.getAsLong(), configuration, sources, reason)
         : withoutAgent(configuration, source -> source.reload(environment.author(), reason));
@@ -102,16 +102,16 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// @param before the files that `sources` were derived from
   /// @throws StorageException.Busy if those were modified concurrently
   @Override
-  public Version replace(List<SourceText> before, List<SourceText> sources, String reason)
+  public Version replace(List<ConfigFileText> before, List<ConfigFileText> sources, String reason)
       throws IOException {
     var locks = new PoolLockManager(file.parse(sources).state());
     try (var _ = locks.acquire("configuration", file.path().toString())) {
-      if (!file.written().directory().read().equals(before)) {
+      if (!file.ensureWritten().directory().read().equals(before)) {
         throw new StorageException.Busy(
             "%s or its conf.d was modified concurrently, so nothing was written; try again"
                 .formatted(file.path()));
       }
-      file.written().directory().replace(sources);
+      file.ensureWritten().directory().replace(sources);
       return apply(reason);
     } catch (StorageSystemException notLocked) {
       throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
@@ -122,9 +122,9 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   @Override
   public Version rollBack(int number, ConfigurationHistory history, String reason)
       throws IOException {
-    var now = file.written().directory().read();
+    var now = file.ensureWritten().directory().read();
     var configuration = file.parse(now);
-    var agent = environment.agentOf(configuration);
+    var agent = environment.agentPid(configuration);
     if (agent.isEmpty()) {
       return withoutAgent(
           configuration, source -> source.rollBack(number, environment.author(), reason));
@@ -135,22 +135,22 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
           RemedyAction.APPLY_CONFIG.of().withInstruction("run '{command}' first"));
     }
     var sources = ConfigurationService.sources(history, number);
-    file.written().directory().replace(sources);
+    file.ensureWritten().directory().replace(sources);
     return throughAgent(
         agent.getAsLong(), configuration, sources, "roll back to %d: %s".formatted(number, reason));
   }
 
   private Version withoutAgent(
-      Configuration configuration, Function<ConfigurationSource, ConfigurationSource.Change> change)
+      Configuration configuration, Function<ConfigurationLoader, ConfigurationLoader.ReloadResult> change)
       throws IOException {
     Files.createDirectories(configuration.state());
-    try (var database = Database.open(environment.statePlace(configuration))) {
+    try (var database = StateDatabase.open(environment.stateLocation(configuration))) {
       var history = ConfigurationHistory.open(database, environment.time());
       var source =
-          new ConfigurationSource(file.written().directory(), new ConfigurationReader(), history);
+          new ConfigurationLoader(file.ensureWritten().directory(), new ConfigurationReader(), history);
       return switch (change.apply(source)) {
-        case ConfigurationSource.Change.Applied(var version, _) -> version;
-        case ConfigurationSource.Change.Refused(var mistakes) -> throw file.refused(mistakes);
+        case ConfigurationLoader.ReloadResult.Applied(var version, _) -> version;
+        case ConfigurationLoader.ReloadResult.Refused(var errors) -> throw file.invalid(errors);
       };
     }
   }
@@ -158,18 +158,18 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// Signals the agent to reload, and waits up to a minute for the new version to appear in the
   /// history.
   private Version throughAgent(
-      long pid, Configuration configuration, List<SourceText> sources, String reason)
+      long pid, Configuration configuration, List<ConfigFileText> sources, String reason)
       throws IOException {
-    try (var database = Database.openBeside(environment.statePlace(configuration))) {
+    try (var database = StateDatabase.openShared(environment.stateLocation(configuration))) {
       ConfigurationHistory.open(database, environment.time())
           .announce(sources, environment.author(), reason);
-      askToReload(pid);
+      requestReload(pid);
       for (int i = 0; i < RELOAD_POLLS; i++) {
         var version = latestIfSame(database, sources);
         if (version.isPresent()) {
           return version.get();
         }
-        environment.time().newWakeup().await(BETWEEN_POLLS);
+        environment.time().newWakeup().await(POLL_INTERVAL);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -180,9 +180,9 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
             .formatted(pid));
   }
 
-  private void askToReload(long pid) throws IOException, InterruptedException {
+  private void requestReload(long pid) throws IOException, InterruptedException {
     var kill =
-        HostCommand.of("kill", "-" + Signals.RELOAD, Long.toString(pid)).withTimeout(Duration.ofSeconds(10));
+        HostCommand.of("kill", "-" + SignalHandlers.RELOAD, Long.toString(pid)).withTimeout(Duration.ofSeconds(10));
     try {
       var result = environment.connections().local(false).run(kill);
       if (!result.succeeded()) {

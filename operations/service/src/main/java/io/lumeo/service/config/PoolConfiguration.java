@@ -30,7 +30,7 @@ public final class PoolConfiguration {
   public static final String FILE = "lumeo.yaml";
 
   /// The directory of further files.
-  public static final String MORE = "conf.d";
+  public static final String INCLUDE_DIRECTORY = "conf.d";
 
   /// The directory of the state database and the audit log.
   public static final String STATE = "state";
@@ -46,7 +46,7 @@ public final class PoolConfiguration {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
-  /// The configuration in [a cluster's directory][PoolDirectories#holdsCluster], whose first host
+  /// The configuration in [a cluster's directory][PoolDirectories#containsCluster], whose first host
   /// is the cluster.
   ///
   /// @throws StorageException.Denied if another user could have written it
@@ -66,7 +66,7 @@ public final class PoolConfiguration {
   /// Like [#read], but ignores the pool's own file. For another user's directory.
   ///
   /// @throws IOException if the configuration is unreadable or invalid
-  public static Optional<Configuration> readCallers(
+  public static Optional<Configuration> readCallerConfiguration(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = ConfigurationFile.of(named, environment);
     return covers(file, directory) ? Optional.of(file.read()) : Optional.empty();
@@ -87,7 +87,7 @@ public final class PoolConfiguration {
               directory + " is not a directory; specify a pool's directory")
           : noPool(directory);
     }
-    if (PoolDirectories.holdsCluster(pool)) {
+    if (PoolDirectories.containsCluster(pool)) {
       return ownFile(pool);
     }
     if (named != null && covers(ConfigurationFile.of(named, environment), pool)) {
@@ -95,13 +95,13 @@ public final class PoolConfiguration {
     }
     var own = ownFile(pool);
     var others =
-        own.isEmpty() || isWrittenFor(pool) ? Optional.<Configuration>empty() : own.get().ifValid();
+        own.isEmpty() || isWrittenFor(pool) ? Optional.<Configuration>empty() : own.get().readIfValid();
     if (own.isPresent() && (others.isEmpty() || hostOf(others.get(), pool).isPresent())) {
       return own;
     }
-    var usual = ConfigurationFile.of(null, environment);
-    if (covers(usual, pool)) {
-      return Optional.of(usual);
+    var defaultFile = ConfigurationFile.of(null, environment);
+    if (covers(defaultFile, pool)) {
+      return Optional.of(defaultFile);
     }
     if (others.isPresent() && !pools(others.get()).isEmpty()) {
       throw new StorageException.InvalidArgument(
@@ -113,7 +113,7 @@ public final class PoolConfiguration {
 
   /// The configuration of a pool that no file names. Nothing is written but the state directory.
   static ConfigurationFile initial(Path pool) throws IOException {
-    if (!PoolDirectories.holdsPool(pool)) {
+    if (!PoolDirectories.containsPool(pool)) {
       throw noPool(pool);
     }
     try (var directory = TrustedDirectory.open(pool)) {
@@ -132,7 +132,7 @@ public final class PoolConfiguration {
     try (var directory = TrustedDirectory.open(pool)) {
       directory.createDirectory(STATE, "rwx------");
       if (directory.isShared()) {
-        directory.createDirectory(MORE, "rwxr-xr-x"); // or another user could, later
+        directory.createDirectory(INCLUDE_DIRECTORY, "rwxr-xr-x"); // or another user could, later
       }
       requireOwn(directory);
       if (!directory.exists(FILE) || directory.check(FILE).size() == 0) {
@@ -161,8 +161,8 @@ public final class PoolConfiguration {
       }
       requireOwn(directory);
     }
-    if (!PoolDirectories.holdsCluster(pool)) {
-      followIfMoved(pool);
+    if (!PoolDirectories.containsCluster(pool)) {
+      relocateIfMoved(pool);
     }
     return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
   }
@@ -171,16 +171,16 @@ public final class PoolConfiguration {
   /// Otherwise a command on the copy would act on the original.
   ///
   /// @param pool an absolute directory that contains a configuration
-  static void followIfMoved(Path pool) throws IOException {
+  static void relocateIfMoved(Path pool) throws IOException {
     if (isWrittenFor(pool)) {
       return;
     }
-    var read = new ConfigurationFile(pool.resolve(FILE)).ifValid();
+    var read = new ConfigurationFile(pool.resolve(FILE)).readIfValid();
     if (read.isPresent()
         && hostOf(read.get(), pool).isEmpty()
         && pools(read.get()).stream().anyMatch(read.get().state()::startsWith)) {
       try (var directory = TrustedDirectory.open(pool)) {
-        follow(directory, pool, read.get());
+        relocate(directory, pool, read.get());
       }
     }
   }
@@ -195,7 +195,7 @@ public final class PoolConfiguration {
   /// YAML parser.
   ///
   /// @throws IOException if the file is unreadable or untrusted
-  public static boolean mayNameOthers(Path directory) throws IOException {
+  public static boolean mayListOtherHosts(Path directory) throws IOException {
     var own = ownFile(directory.toAbsolutePath().normalize());
     return own.isPresent()
         && own.get().directory().read().stream()
@@ -209,7 +209,7 @@ public final class PoolConfiguration {
   /// @throws IOException if a directory is inaccessible
   public static Optional<HostSettings> hostOf(Configuration configuration, Path pool)
       throws IOException {
-    if (PoolDirectories.holdsCluster(pool)) {
+    if (PoolDirectories.containsCluster(pool)) {
       var cluster = readOfCluster(pool).hosts().getFirst().location();
       return configuration.hosts().stream()
           .filter(host -> isSame(host.location(), cluster))
@@ -249,7 +249,7 @@ public final class PoolConfiguration {
     try (var directory = TrustedDirectory.open(pool)) {
       if (directory.foreignOwner().isPresent()
           || !Files.isWritable(pool)
-          || !PoolDirectories.holdsPool(pool)) {
+          || !PoolDirectories.containsPool(pool)) {
         return Optional.empty();
       }
       requireOwn(directory);
@@ -263,7 +263,7 @@ public final class PoolConfiguration {
   /// @throws StorageException.Denied if one is a link, or another user owns it or can replace it
   public static void requireOwn(TrustedDirectory directory) throws IOException {
     directory.requireOwnedByCaller();
-    for (var name : List.of(FILE, MORE, STATE)) {
+    for (var name : List.of(FILE, INCLUDE_DIRECTORY, STATE)) {
       if (directory.exists(name)) {
         directory.requireOwnedByCaller(name);
       }
@@ -285,7 +285,7 @@ public final class PoolConfiguration {
   /// @return whether the file was rewritten
   /// @throws StorageException.InvalidArgument if a copy would share its state, audit log or anchor
   ///     with the original, which would break both audit logs
-  public static boolean follow(TrustedDirectory directory, Path path, Configuration configuration)
+  public static boolean relocate(TrustedDirectory directory, Path path, Configuration configuration)
       throws IOException {
     var pools = pools(configuration);
     if (pools.size() != 1 || pools.contains(path)) {

@@ -5,10 +5,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.service.local.LocalContext;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,13 +18,13 @@ import java.util.function.Consumer;
 
 /// Validates and activates the configuration files on this machine, and backs up and restores them
 /// with the state database and the audit log.
-public record StateService(LocalContext context) {
+public record StateService(LocalServiceContext context) {
 
   /// The contents of a valid configuration.
-  public record Checked(
+  public record ConfigurationSummary(
       String file, int hosts, int policies, int growthRules, int channels, int reports) {
-    static Checked of(Path file, Configuration configuration) {
-      return new Checked(
+    static ConfigurationSummary of(Path file, Configuration configuration) {
+      return new ConfigurationSummary(
           file.toString(),
           configuration.hosts().size(),
           configuration.policies().size(),
@@ -33,31 +33,31 @@ public record StateService(LocalContext context) {
           configuration.reports().size());
     }
 
-    public String sentence() {
+    public String message() {
       return "%s is valid: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
           .formatted(file, hosts, policies, growthRules, channels, reports);
     }
   }
 
   /// The result of a state backup.
-  public record BackedUp(String archive, int files, long sizeBytes) {}
+  public record StateBackupResult(String archive, int files, long sizeBytes) {}
 
   /// The result of a state restore.
   ///
-  /// @param putAside the new paths of the replaced files
-  public record Restored(String configuration, int files, List<String> putAside) {}
+  /// @param replacedFiles the new paths of the replaced files
+  public record StateRestoreResult(String configuration, int files, List<String> replacedFiles) {}
 
   /// Validates the files.
   ///
   /// @param errors receives all errors before the first is thrown
   /// @throws IOException if the configuration is unreadable or invalid
-  public Checked check(Consumer<List<Mistake>> errors) throws IOException {
+  public ConfigurationSummary check(Consumer<List<ConfigError>> errors) throws IOException {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
-      case ReadResult.Valid(var configuration) -> Checked.of(file.path(), configuration);
-      case ReadResult.Refused(var mistakes) -> {
-        errors.accept(mistakes);
-        throw file.refused(mistakes);
+      case ConfigParseResult.Valid(var configuration) -> ConfigurationSummary.of(file.path(), configuration);
+      case ConfigParseResult.Invalid(var found) -> {
+        errors.accept(found);
+        throw file.invalid(found);
       }
     };
   }
@@ -83,15 +83,15 @@ public record StateService(LocalContext context) {
   /// Writes a new archive. The agent may keep running.
   ///
   /// @throws IOException if the file exists or cannot be written, or the state cannot be read
-  public BackedUp backUp(Path file) throws IOException {
+  public StateBackupResult backUp(Path file) throws IOException {
     if (Files.exists(file)) {
       throw new StorageException.AlreadyExists(
           "%s already exists; choose another name".formatted(file));
     }
     var source = context.file();
-    var made =
+    var archive =
         StateArchive.backUp(source.path(), source.read(), context.environment().secrets(), file);
-    return new BackedUp(file.toString(), made.files(), made.bytes());
+    return new StateBackupResult(file.toString(), archive.files(), archive.bytes());
   }
 
   /// Restores an archive, after confirmation. The agent must be stopped.
@@ -99,15 +99,15 @@ public record StateService(LocalContext context) {
   /// @param keep whether to keep the current configuration
   /// @throws IOException if the archive is missing or damaged, the state is in use, or the caller
   ///     declines
-  public Restored restore(Path file, boolean keep) throws IOException {
+  public StateRestoreResult restore(Path file, boolean keep) throws IOException {
     context.requireNoDryRun("restoring the state");
     if (Files.notExists(file)) {
       throw new StorageException.NotFound("archive %s does not exist".formatted(file));
     }
-    var archived = StateArchive.check(file);
+    var archived = StateArchive.verify(file);
     var checked = keep ? archived.into(context.configuration()) : archived;
-    var state = context.environment().statePlace(checked.configuration());
-    var writer = Database.writerOf(state);
+    var state = context.environment().stateLocation(checked.configuration());
+    var writer = StateDatabase.ownerPid(state);
     if (writer.isPresent()) {
       throw new StorageException.Busy(
           "%s is in use by process %d; stop it first".formatted(state, writer.getAsLong()));
@@ -117,6 +117,6 @@ public record StateService(LocalContext context) {
     var now = context.now();
     var done = StateArchive.restore(checked, main, context.environment().secrets(), now);
     var aside = done.putAside().stream().map(Path::toString).toList();
-    return new Restored(main.toString(), done.files(), aside);
+    return new StateRestoreResult(main.toString(), done.files(), aside);
   }
 }

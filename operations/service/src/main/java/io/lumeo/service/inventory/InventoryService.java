@@ -2,7 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.pool.PoolService;
@@ -22,23 +22,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Lists and describes pools and hosts. A null address stands for all systems.
-public record InventoryService(LocalContext context) {
+public record InventoryService(LocalServiceContext context) {
   /// The rows of a list.
   ///
   /// @param hasPool false if all systems were listed and none has a pool
-  public record Listing<T>(List<T> rows, boolean hasPool) {}
+  public record InventoryListing<T>(List<T> rows, boolean hasPool) {}
 
   /// The complete inventory of a system.
   ///
   /// @param usageLevels `warning` or `critical` by UUID, for pools that are nearly full
-  public record Host(
+  public record HostInventory(
       Inventory inventory, Map<String, String> usageLevels, RemedyTarget commands) {}
 
   /// Lists pools.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Listing<PoolRow> pools(@Nullable StorageAddress address) throws StorageSystemException, IOException {
+  public InventoryListing<PoolRow> pools(@Nullable StorageAddress address) throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();
     return list(
         address,
@@ -75,7 +75,7 @@ public record InventoryService(LocalContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Host host(String system) throws StorageSystemException, IOException {
+  public HostInventory host(String system) throws StorageSystemException, IOException {
     var target = context.locator().locate(system);
     var inventory = target.reader().inventory();
     var levels = new HashMap<String, String>();
@@ -85,19 +85,19 @@ public record InventoryService(LocalContext context) {
         levels.put(pool.uuid(), level);
       }
     }
-    return new Host(inventory, levels, target.commandTarget(context.selector()));
+    return new HostInventory(inventory, levels, target.commandTarget(context.selector()));
   }
 
   /// The usage on the default system, of one pool or volume or of all.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<UsageLine> usage(@Nullable String name) throws StorageSystemException, IOException {
+  public List<UsageRow> usage(@Nullable String name) throws StorageSystemException, IOException {
     var system = context.locator().locate("").reader();
     var found = system.inventory();
-    var lines = new ArrayList<UsageLine>();
+    var lines = new ArrayList<UsageRow>();
     for (var sample : system.usage()) {
-      var line = UsageLine.of(found, sample);
+      var line = UsageRow.of(found, sample);
       if (name == null || name.equals(line.name()) || name.equals(line.uuid())) {
         lines.add(line);
       }
@@ -113,66 +113,66 @@ public record InventoryService(LocalContext context) {
   /// How a client or a virtual machine reaches a volume.
   ///
   /// @throws StorageSystemException.Unreachable if none can now
-  public Export export(StorageAddress address) throws StorageSystemException, IOException {
+  public VolumeExport export(StorageAddress address) throws StorageSystemException, IOException {
     return read(
         address,
         (target, names) ->
-            Export.of(
+            VolumeExport.of(
                 target,
                 names,
                 IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
-                place(target, context.selector())));
+                location(target, context.selector())));
   }
 
   /// The location of a system, for a command that may run in another directory.
-  private static String place(LocatedSystem target, SystemSelector options)
+  private static String location(LocatedSystem target, SystemSelector options)
       throws StorageSystemException, IOException {
     var directory = target.directory();
     if (directory.isPresent()) {
       return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
     }
-    return String.join(" ", options.words().stream().map(HumanFormat::shellQuote).toList());
+    return String.join(" ", options.arguments().stream().map(HumanFormat::shellQuote).toList());
   }
 
   /// Reads a system while it is kept open.
   @FunctionalInterface
-  interface Reading<T> {
+  interface InventoryQuery<T> {
     T of(LocatedSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
-  <T> T read(StorageAddress address, Reading<T> reading) throws StorageSystemException, IOException {
-    return read(context.locator().locate(address.system()), reading);
+  <T> T read(StorageAddress address, InventoryQuery<T> query) throws StorageSystemException, IOException {
+    return read(context.locator().locate(address.system()), query);
   }
 
-  private <T> T read(LocatedSystem target, Reading<T> reading) throws StorageSystemException, IOException {
-    return context.read(target, (_, names) -> reading.of(target, names));
+  private <T> T read(LocatedSystem target, InventoryQuery<T> query) throws StorageSystemException, IOException {
+    return context.read(target, (_, names) -> query.of(target, names));
   }
 
   /// Collects rows from the given system, or from all. An unreadable system is only a warning,
   /// unless the others return no rows: an empty list must mean that nothing exists.
-  <T> Listing<T> list(@Nullable StorageAddress address, Reading<List<T>> reading)
+  <T> InventoryListing<T> list(@Nullable StorageAddress address, InventoryQuery<List<T>> query)
       throws StorageSystemException, IOException {
     if (address != null) {
-      return new Listing<>(read(address, reading), true);
+      return new InventoryListing<>(read(address, query), true);
     }
     var targets = context.locator().all(context::warn);
     var rows = new ArrayList<T>();
-    var leftOut = new LinkedHashMap<String, Exception>();
+    var skipped = new LinkedHashMap<String, Exception>();
     var hasPool = new AtomicBoolean();
-    Reading<List<T>> noting =
+    InventoryQuery<List<T>> tracking =
         (target, names) -> {
           hasPool.compareAndSet(false, !names.inventory().pools().isEmpty());
-          return reading.of(target, names);
+          return query.of(target, names);
         };
     for (var target : targets) {
       try {
-        rows.addAll(read(target, noting));
+        rows.addAll(read(target, tracking));
       } catch (StorageSystemException | IOException failure) {
-        leftOut.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
+        skipped.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }
     }
-    var first = rows.isEmpty() ? leftOut.pollFirstEntry() : null;
-    leftOut.forEach((name, failure) ->
+    var first = rows.isEmpty() ? skipped.pollFirstEntry() : null;
+    skipped.forEach((name, failure) ->
         context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
     if (first != null) {
       if (first.getValue() instanceof StorageSystemException failure) {
@@ -180,6 +180,6 @@ public record InventoryService(LocalContext context) {
       }
       throw (IOException) first.getValue();
     }
-    return new Listing<>(rows, hasPool.get());
+    return new InventoryListing<>(rows, hasPool.get());
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.agent.SpaceCounts;
-import io.lumeo.agent.SpaceCounts.Count;
+import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.Activity;
-import io.lumeo.service.inventory.InventoryService.Listing;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.inventory.InventoryService.InventoryListing;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
 /// Lists and describes volumes and snapshots, with the space that deleting each would free. For one
 /// request.
 public final class VolumeLister {
-  private final LocalContext context;
+  private final LocalServiceContext context;
   private Instant now = Instant.MAX;
   private long snapshotCount;
 
-  public VolumeLister(LocalContext context) {
+  public VolumeLister(LocalServiceContext context) {
     this.context = context;
   }
 
@@ -45,7 +45,7 @@ public final class VolumeLister {
   ///
   /// @param snapshotCount of the addressed objects, whether listed or not, outside the trash
   /// @param takenAt when the first system was read
-  public record Result(Listing<VolumeRow> volumes, long snapshotCount, Instant takenAt) {}
+  public record VolumeListResult(InventoryListing<VolumeListRow> volumes, long snapshotCount, Instant takenAt) {}
 
   /// Lists the volumes that `filter` accepts.
   ///
@@ -53,10 +53,10 @@ public final class VolumeLister {
   /// @param exact whether to count exclusive space now, which can take minutes
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Result list(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+  public VolumeListResult list(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
     var volumes = rows(address, exact, filter);
-    return new Result(volumes, snapshotCount, now);
+    return new VolumeListResult(volumes, snapshotCount, now);
   }
 
   /// The properties of one volume as JSON values, with its space counted now.
@@ -70,14 +70,14 @@ public final class VolumeLister {
         .read(
             ref.address(),
             (target, outline) -> {
-              var names = measured(target, outline, ref.resolve(outline)::equals);
+              var names = withUsage(target, outline, ref.resolve(outline)::equals);
               return fields(target, names, ref.resolve(names), tags);
             });
   }
 
   /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
   /// systems. The snapshots of a volume count as part of it.
-  private Listing<VolumeRow> rows(
+  private InventoryListing<VolumeListRow> rows(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
     return new InventoryService(context)
@@ -85,7 +85,7 @@ public final class VolumeLister {
             address,
             (target, outline) -> {
               var scope = within(outline, address == null ? "" : address.path());
-              var names = exact ? measured(target, outline, scope.and(filter)) : outline;
+              var names = exact ? withUsage(target, outline, scope.and(filter)) : outline;
               var volumes = new ArrayList<Volume>();
               for (var volume : names.inventory().volumes()) {
                 if (scope.test(volume)) {
@@ -100,7 +100,7 @@ public final class VolumeLister {
             });
   }
 
-  private List<VolumeRow> rows(
+  private List<VolumeListRow> rows(
       VolumeNameResolver names, List<Volume> volumes, Map<String, Count> counts) {
     now = Collections.min(List.of(now, names.inventory().takenAt()));
     var trashed = new HashMap<String, Integer>();
@@ -113,7 +113,7 @@ public final class VolumeLister {
         snapshots.merge(volume.name(), 1, Integer::sum);
       }
     }
-    var rows = new ArrayList<VolumeRow>();
+    var rows = new ArrayList<VolumeListRow>();
     for (var volume : volumes) {
       var address = names.address(volume).toString();
       // Only the names in the trash tell two of the same former name apart.
@@ -136,7 +136,7 @@ public final class VolumeLister {
   /// The figures of a thin volume do not show that its pool accepts no more data.
   private void warnOfUnwritablePools(VolumeNameResolver names, List<Volume> listed) {
     for (var pool : names.inventory().pools()) {
-      var problem = whyUnwritable(pool);
+      var problem = unwritableReason(pool);
       if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
         context.warn(
             "pool %s %s; run '%s' for advice"
@@ -145,7 +145,7 @@ public final class VolumeLister {
     }
   }
 
-  private static @Nullable String whyUnwritable(Pool pool) {
+  private static @Nullable String unwritableReason(Pool pool) {
     var options = pool.options();
     if (options != null && Objects.equals(options.readOnly(), true)) {
       return null; // read-only by choice
@@ -165,7 +165,7 @@ public final class VolumeLister {
   }
 
   /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
-  private static VolumeNameResolver measured(
+  private static VolumeNameResolver withUsage(
       LocatedSystem target, VolumeNameResolver outline, Predicate<Volume> wanted) throws StorageSystemException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
@@ -230,19 +230,19 @@ public final class VolumeLister {
     for (var pool : inventory.pools()) {
       var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (sharesNothing(pool, all)) {
-        all.forEach(one -> counts.put(one.uuid(), new Count(taken(one), inventory.takenAt())));
+        all.forEach(one -> counts.put(one.uuid(), new Count(allocatedBytes(one), inventory.takenAt())));
         continue;
       }
       var known = target.counts(pool.uuid());
       var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (exact && !wanted.isEmpty()) {
         known = known.with(count(target, inventory, wanted), inventory, pool.uuid());
-        keep(target, pool, known);
+        saveCounts(target, pool, known);
       }
       counts.putAll(known.byUuid());
     }
     if (!exact) {
-      counts.putAll(SpaceCounts.in(inventory));
+      counts.putAll(ExclusiveSizeCache.in(inventory));
     }
     return counts;
   }
@@ -257,12 +257,12 @@ public final class VolumeLister {
       if (volume.data() == null) {
         return false;
       }
-      bytes += taken(volume);
+      bytes += allocatedBytes(volume);
     }
     return bytes == pool.data().usedBytes();
   }
 
-  private static long taken(Volume volume) {
+  private static long allocatedBytes(Volume volume) {
     var data = volume.data();
     return switch (volume.kind()) {
       case THIN, THIN_SNAPSHOT -> data == null ? 0 : data.usedBytes();
@@ -274,23 +274,23 @@ public final class VolumeLister {
   private Map<String, Count> count(LocatedSystem target, Inventory inventory, List<Volume> volumes)
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
-    try (var progress = context.progress(Activity.STEPS)) {
-      return SpaceCounts.at(target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+    try (var progress = context.progress(ProgressKind.STEPS)) {
+      return ExclusiveSizeCache.at(target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
     }
   }
 
-  private void keep(LocatedSystem target, Pool pool, SpaceCounts counts) {
+  private void saveCounts(LocatedSystem target, Pool pool, ExclusiveSizeCache counts) {
     try {
-      target.keep(pool.uuid(), counts);
+      target.saveCounts(pool.uuid(), counts);
     } catch (IOException failure) {
       context.warn("cannot cache the exclusive space for later listings: " + failure.getMessage());
     }
   }
 
-  private static VolumeRow row(
+  private static VolumeListRow row(
       Volume volume, String address, @Nullable String origin, @Nullable Count count) {
     var data = volume.data();
-    return new VolumeRow(
+    return new VolumeListRow(
         volume.name(),
         kind(volume),
         address,

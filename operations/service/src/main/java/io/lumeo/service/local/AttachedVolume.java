@@ -21,22 +21,22 @@ import org.jspecify.annotations.Nullable;
 /// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device
 /// such as `/dev/nbd0`, and one directory's name finds all of it again.
 final class AttachedVolume implements AutoCloseable {
-  private static final Duration LONGEST = Duration.ofDays(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration MAX_LIFETIME = Duration.ofDays(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long POLL_MILLIS = 50;
 
   private final HostCommandRunner host;
   private final Path directory;
-  private final FutureTask<CommandResult> shown;
+  private final FutureTask<CommandResult> nbdfuse;
   private final Thread thread;
   private String device = "";
 
   private AttachedVolume(HostCommandRunner host, Path directory, String address) {
     this.host = host;
     this.directory = directory;
-    var show = HostCommand.of("nbdfuse", disk(directory), address).withTimeout(LONGEST);
-    this.shown = new FutureTask<>(() -> host.run(show));
-    this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(shown);
+    var command = HostCommand.of("nbdfuse", disk(directory), address).withTimeout(MAX_LIFETIME);
+    this.nbdfuse = new FutureTask<>(() -> host.run(command));
+    this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(nbdfuse);
   }
 
   /// Attaches a volume.
@@ -72,16 +72,16 @@ final class AttachedVolume implements AutoCloseable {
   /// Retries `losetup` until the file appears.
   private String awaitDevice(@Nullable Integer sectorBytes) throws StorageSystemException {
     var attach = LoopDevices.attach(disk(directory), sectorBytes);
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       var result = host.run(attach);
       if (result.succeeded()) {
         return result.stdout().strip();
       }
-      if (isOver(POLL_MILLIS)) {
+      if (awaitExit(POLL_MILLIS)) {
         throw new CommandFailed(
             "nbdfuse failed to attach the volume on %s: %s"
-                .formatted(host.host(), shown.resultNow().errorLine()));
+                .formatted(host.host(), nbdfuse.resultNow().errorLine()));
       }
       if (System.nanoTime() > end) {
         throw host.toFailure(attach, result);
@@ -90,11 +90,11 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Returns whether `nbdfuse` exits within the timeout.
-  private boolean isOver(long millis) throws StorageSystemException {
+  private boolean awaitExit(long millis) throws StorageSystemException {
     try {
-      shown.get(millis, TimeUnit.MILLISECONDS);
+      nbdfuse.get(millis, TimeUnit.MILLISECONDS);
       return true;
-    } catch (TimeoutException goesOn) {
+    } catch (TimeoutException stillRunning) {
       return false;
     } catch (ExecutionException e) {
       if (e.getCause() instanceof StorageSystemException failure) {
@@ -114,7 +114,7 @@ final class AttachedVolume implements AutoCloseable {
     boolean interrupted = Thread.interrupted();
     try {
       removeLeftover(host, directory);
-      if (!isOver(PATIENCE.toMillis())) {
+      if (!awaitExit(TIMEOUT.toMillis())) {
         thread.interrupt();
       }
     } finally {

@@ -1,6 +1,6 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// Runs the agent or the root helper in this process until it is stopped.
-public record DaemonService(LocalContext context) {
+public record DaemonService(LocalServiceContext context) {
   /// Runs the agent.
   ///
   /// @param started receives the configuration file before the agent starts
   /// @throws StorageException.Busy if another agent has the state
-  public void runAgent(Monitoring.Factory monitoring, Consumer<Path> started)
+  public void runAgent(MonitoringListener.Factory monitoring, Consumer<Path> started)
       throws IOException, InterruptedException {
     var environment = context.environment();
     var file = ConfigurationFile.of(context.selector().configuration(), environment);
-    var other = environment.agentOf(file.read());
+    var other = environment.agentPid(file.read());
     if (other.isPresent()) {
       throw new StorageException.Busy(
           "an agent is already running for this configuration (process %d); stop it first"
@@ -30,7 +30,7 @@ public record DaemonService(LocalContext context) {
     }
     started.accept(file.path());
     context.requester().stop().arm();
-    AgentProcess.run(file.path(), new ConfiguredHosts(environment).agentParts(monitoring));
+    AgentProcess.run(file.path(), new HostResolver(environment).agentParts(monitoring));
   }
 
   /// Runs the root helper.

@@ -1,10 +1,10 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.service.HostResults;
-import io.lumeo.service.Requester;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 /// @param failure the error; null if the host responded
 public record HostPoll(PollResult result, @Nullable StorageSystemException failure) {
   /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
-  private static final int AT_ONCE = 16;
+  private static final int PARALLELISM = 16;
 
   /// Polls each host once. The results are in the order of the hosts.
-  public static List<HostPoll> all(List<HostSetup> hosts, TimeSource time) {
-    try (var threads = Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
+  public static List<HostPoll> all(List<ManagedHost> hosts, TimeSource time) {
+    try (var threads = Executors.newFixedThreadPool(PARALLELISM, Thread.ofVirtual().factory())) {
       var polls =
           hosts.stream()
               .map(host -> CompletableFuture.supplyAsync(() -> of(host, time), threads))
@@ -32,26 +32,26 @@ public record HostPoll(PollResult result, @Nullable StorageSystemException failu
     }
   }
 
-  private static HostPoll of(HostSetup host, TimeSource time) {
+  private static HostPoll of(ManagedHost host, TimeSource time) {
     var began = time.nanos();
     try {
       var inventory = host.system().inventory();
       var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
       return new HostPoll(
-          new PollResult.Seen(host, time.instant(), inventory, List.of(), cost), null);
+          new PollResult.Success(host, time.instant(), inventory, List.of(), cost), null);
     } catch (StorageSystemException failure) {
       var reason = String.valueOf(failure.getMessage());
-      return new HostPoll(new PollResult.Missed(host, time.instant(), reason, null), failure);
+      return new HostPoll(new PollResult.Failure(host, time.instant(), reason, null), failure);
     }
   }
 
   /// Returns the result, or warns if the poll failed.
   ///
   /// @throws StorageSystemException instead of the warning if this is the only host
-  public Optional<PollResult.Seen> seenOrWarn(String name, boolean isOnly, Requester requester)
+  public Optional<PollResult.Success> resultOrWarn(String name, boolean isOnly, UserInteraction requester)
       throws StorageSystemException {
     if (failure == null) {
-      return Optional.of((PollResult.Seen) result);
+      return Optional.of((PollResult.Success) result);
     }
     if (isOnly) {
       throw failure;

@@ -1,11 +1,11 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Status;
-import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
@@ -35,33 +35,33 @@ import org.jspecify.annotations.Nullable;
 /// @param name its name in messages: its SYSTEM, directory or configured name
 /// @param reader for inventories only; for a pool directory it is created without the configuration
 /// @param state the state directory of `reader`, which may be another user's
-/// @param known the configuration, if it was read to find the system
+/// @param loadedConfiguration the configuration, if it was read to find the system
 /// @param loader reads the configuration, which requires the YAML parser and a trusted directory
-/// @param others the prefixes to suggest for an unknown name
+/// @param otherPrefixes the prefixes to suggest for an unknown name
 public record LocatedSystem(
     ProcessEnvironment environment,
     String prefix,
     String name,
     StorageSystem reader,
     Path state,
-    Optional<Configuration> known,
-    Loader loader,
-    Supplier<List<String>> others) {
+    Optional<Configuration> loadedConfiguration,
+    ConfigurationLoader loader,
+    Supplier<List<String>> otherPrefixes) {
   /// Makes the system ready for changes.
   @FunctionalInterface
-  public interface Loader {
+  public interface ConfigurationLoader {
     /// Loads the configuration.
     ///
     /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
     /// @throws IOException if the configuration is unreadable or invalid
-    Configured load() throws StorageSystemException, IOException;
+    ConfiguredSystem load() throws StorageSystemException, IOException;
   }
 
   /// A system with the name, plan journal and locks that its agent uses. Changes made through
   /// `setup` alone are not recorded.
   ///
   /// @param configuration empty if none covers the system
-  public record Configured(HostSetup setup, Optional<Configuration> configuration) {
+  public record ConfiguredSystem(ManagedHost setup, Optional<Configuration> configuration) {
     /// Whether the configuration lists it among its hosts.
     public boolean isListed() {
       return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
@@ -72,7 +72,7 @@ public record LocatedSystem(
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Configured configured() throws StorageSystemException, IOException {
+  public ConfiguredSystem configured() throws StorageSystemException, IOException {
     return loader.load();
   }
 
@@ -84,25 +84,25 @@ public record LocatedSystem(
   public List<String> commandOptions(SystemSelector given) throws StorageSystemException, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
-        known
+        loadedConfiguration
             .flatMap(Configuration::file)
             .filter(it -> !it.equals(named.toAbsolutePath().normalize()));
     return other.isPresent()
-        ? given.hostWords(configured().setup().name(), other.get())
-        : given.hostWords(prefix);
+        ? given.hostArguments(configured().setup().name(), other.get())
+        : given.hostArguments(prefix);
   }
 
-  /// The configured system as [its installation][ConfiguredHosts#installation] sees it.
+  /// The configured system as [its installation][HostResolver#installation] sees it.
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Configured open() throws StorageSystemException, IOException {
+  public ConfiguredSystem open() throws StorageSystemException, IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
       return system;
     }
-    var own = new ConfiguredHosts(environment).installation(system.configuration().get());
-    return new Configured(own.apply(system.setup()), system.configuration());
+    var own = new HostResolver(environment).installation(system.configuration().get());
+    return new ConfiguredSystem(own.apply(system.setup()), system.configuration());
   }
 
   /// The system's directory. For a pool specified by directory, the configuration is not read,
@@ -111,7 +111,7 @@ public record LocatedSystem(
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public Optional<Path> directory() throws StorageSystemException, IOException {
-    return known.isPresent()
+    return loadedConfiguration.isPresent()
         ? configured().setup().settings().location().mountDirectory()
         : StorageAddress.directoryOf(name);
   }
@@ -121,13 +121,13 @@ public record LocatedSystem(
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public RemedyTarget commandTarget(SystemSelector given) throws StorageSystemException, IOException {
-    var directory = known.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
+    var directory = loadedConfiguration.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
     if (directory.isPresent()) {
       var absolute = directory.get().toAbsolutePath().normalize();
       return new RemedyTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
     }
     return given.catalog().isPresent()
-        ? new RemedyTarget(given.words(), HostShell.LOCAL)
+        ? new RemedyTarget(given.arguments(), HostShell.LOCAL)
         : configured().setup().settings().commandTarget(commandOptions(given));
   }
 
@@ -135,8 +135,8 @@ public record LocatedSystem(
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<String> whyServerGivesNoAddress() throws StorageSystemException, IOException {
-    var pool = directory().filter(PoolDirectories::holdsPool);
+  public Optional<String> missingAddressReason() throws StorageSystemException, IOException {
+    var pool = directory().filter(PoolDirectories::containsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
     }
@@ -149,7 +149,7 @@ public record LocatedSystem(
   }
 
   public VolumeNameResolver names(Inventory inventory) {
-    return new VolumeNameResolver(inventory, prefix, name, others)
+    return new VolumeNameResolver(inventory, prefix, name, otherPrefixes)
         .withTimeSelection(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
   }
 
@@ -159,22 +159,22 @@ public record LocatedSystem(
     if (!pool.isThin()) {
       return null;
     }
-    var rules = known.map(OnDemandMonitoring::rules).orElseGet(Rules::defaults);
-    var level = new StatusBoard(rules, List.of()).usage(pool);
-    return level.compareTo(Status.of(pool.health())) > 0 ? JsonRecordMapper.enumName(level) : null;
+    var rules = loadedConfiguration.map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
+    var level = new HealthOverview(rules, List.of()).usage(pool);
+    return level.compareTo(DisplayStatus.of(pool.health())) > 0 ? JsonRecordMapper.enumName(level) : null;
   }
 
-  public SpaceCounts counts(String pool) {
-    return SpaceCounts.read(state, pool);
+  public ExclusiveSizeCache counts(String pool) {
+    return ExclusiveSizeCache.read(state, pool);
   }
 
   /// Caches a pool's exclusive space for later listings.
   ///
   /// @throws IOException if the state directory is not writable
-  public void keep(String pool, SpaceCounts counts) throws IOException {
+  public void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException {
     var directory = state.toAbsolutePath().getParent();
     if (directory != null
-        && PoolDirectories.holdsPool(directory)
+        && PoolDirectories.containsPool(directory)
         && PoolConfiguration.ownState(directory).isEmpty()) {
       throw new StorageException.Denied("%s is read-only or belongs to another user".formatted(directory));
     }

@@ -18,18 +18,18 @@ public final class PoolDirectories {
 
   /// The default pool directory, which need not contain a pool.
   ///
-  /// @throws StorageException.Denied if the working directory has an [untrusted][#whyUntrusted]
+  /// @throws StorageException.Denied if the working directory has an [untrusted][#untrustedReason]
   ///     pool
-  public static Path defaultDirectory(Variables variables) throws IOException {
+  public static Path defaultDirectory(EnvironmentVariables variables) throws IOException {
     var named = variables.get("LUMEO_DIR");
     if (named.isPresent()) {
       return Path.of(named.get());
     }
     var found = poolIn(Path.of("."));
     if (found.isPresent()) {
-      var why = whyUntrusted(found.get(), variables.get("SUDO_UID"));
-      if (why.isPresent()) {
-        throw new StorageException.Denied(why.get());
+      var reason = untrustedReason(found.get(), variables.get("SUDO_UID"));
+      if (reason.isPresent()) {
+        throw new StorageException.Denied(reason.get());
       }
     }
     return found.filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
@@ -40,7 +40,7 @@ public final class PoolDirectories {
   /// git's `safe.directory`, the owner must be the caller, root, or the user who ran `sudo`.
   ///
   /// @throws IOException if the owner cannot be read
-  public static Optional<String> whyUntrusted(Path dir, Optional<String> sudoUid)
+  public static Optional<String> untrustedReason(Path dir, Optional<String> sudoUid)
       throws IOException {
     var owner = Files.getAttribute(dir, "unix:uid").toString();
     return owner.equals("0")
@@ -55,30 +55,30 @@ public final class PoolDirectories {
 
   /// The pool for a working directory: the directory itself, or its `lumeo-data`.
   public static Optional<Path> poolIn(Path dir) {
-    return holdsPool(dir)
+    return containsPool(dir)
         ? Optional.of(dir)
-        : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(PoolDirectories::holdsPool);
+        : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(PoolDirectories::containsPool);
   }
 
   /// Whether there is a pool in a directory, or the remains of one.
-  public static boolean holdsPool(Path dir) {
+  public static boolean containsPool(Path dir) {
     var files = PoolFiles.in(dir);
     return Files.exists(files.metadata()) || files.hasLostMetadata();
   }
 
   /// Whether a directory is that of a cluster: it has an administrator's credentials, and no pool.
-  public static boolean holdsCluster(Path dir) {
-    return Files.exists(dir.resolve("admin/masters")) && !holdsPool(dir);
+  public static boolean containsCluster(Path dir) {
+    return Files.exists(dir.resolve("admin/masters")) && !containsPool(dir);
   }
 
-  /// Rejects [a cluster directory][#holdsCluster], including a working directory without the
+  /// Rejects [a cluster directory][#containsCluster], including a working directory without the
   /// default pool directory. A pool created there would hide the cluster.
   ///
   /// @throws StorageException if the directory belongs to a cluster
-  public static void refuseCluster(Path directory) throws StorageException {
+  public static void rejectCluster(Path directory) throws StorageException {
     boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
     var dir = isLacking ? Path.of(".") : directory;
-    if (holdsCluster(dir)) {
+    if (containsCluster(dir)) {
       var absolute = dir.toAbsolutePath().normalize().toString();
       throw new StorageException.InvalidArgument(
           "%s is a cluster directory, but this command requires a pool directory"

@@ -10,7 +10,7 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
   public static final PoolPaths NONE = new PoolPaths(null, null, null);
 
   /// Whether any path is set.
-  public boolean areGiven() {
+  public boolean isSpecified() {
     return metadata != null || data != null || catalog != null;
   }
 

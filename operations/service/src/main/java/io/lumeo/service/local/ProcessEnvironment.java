@@ -1,12 +1,12 @@
 package io.lumeo.service.local;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.state.Database;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
 import java.io.IOException;
@@ -20,13 +20,13 @@ import java.util.random.RandomGenerator;
 /// The process's environment variables, clock, random generator and host connections.
 ///
 /// @param environment looks up a variable
-/// @param usualConfiguration the default configuration file
-/// @param usualState the default state directory
+/// @param defaultConfiguration the default configuration file
+/// @param defaultState the default state directory
 public record ProcessEnvironment(
     Function<String, Optional<String>> environment,
-    Path usualConfiguration,
-    Path usualState,
-    Connections connections,
+    Path defaultConfiguration,
+    Path defaultState,
+    HostConnector connections,
     TimeSource time,
     RandomGenerator random) {
 
@@ -38,18 +38,18 @@ public record ProcessEnvironment(
         name ->
             name.equals(WORKING_DIRECTORY) // only shells keep that variable up to date
                 ? Optional.of(Path.of("").toAbsolutePath().toString())
-                : Variables.real().get(name);
+                : EnvironmentVariables.real().get(name);
     return new ProcessEnvironment(
         environment,
-        Configuration.USUAL_FILE,
+        Configuration.DEFAULT_FILE,
         Path.of("/var/lib/lumeo"),
-        Connections.real(SshCommandRunner.defaultRuntimeDirectory(environment)),
+        HostConnector.real(SshCommandRunner.defaultRuntimeDirectory(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
   }
 
   /// The environment variables alone.
-  public Variables variables() {
+  public EnvironmentVariables variables() {
     return environment::apply;
   }
 
@@ -62,50 +62,50 @@ public record ProcessEnvironment(
             environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectories::poolIn));
   }
 
-  /// The reason why [#poolDirectory] is [untrusted][PoolDirectories#whyUntrusted], if it is.
+  /// The reason why [#poolDirectory] is [untrusted][PoolDirectories#untrustedReason], if it is.
   ///
   /// @throws IOException if its owner cannot be read
-  public Optional<String> whyPoolDirectoryIsUntrusted() throws IOException {
+  public Optional<String> untrustedPoolReason() throws IOException {
     var directory = poolDirectory();
     if (directory.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
       return Optional.empty();
     }
-    return PoolDirectories.whyUntrusted(directory.get(), environment.apply("SUDO_UID"));
+    return PoolDirectories.untrustedReason(directory.get(), environment.apply("SUDO_UID"));
   }
 
   /// The secrets that a configuration names by variables.
-  public Secrets secrets() {
-    return new Secrets(environment);
+  public SecretReader secrets() {
+    return new SecretReader(environment);
   }
 
   /// The location of a configuration's state database.
-  public StateLocation statePlace(Configuration configuration) {
-    return configuration.statePlace(secrets());
+  public StateLocation stateLocation(Configuration configuration) {
+    return configuration.stateLocation(secrets());
   }
 
   /// The pid of the agent that owns the state of a configuration, if one runs.
   ///
   /// @throws IOException if the state database is inaccessible
-  public OptionalLong agentOf(Configuration configuration) throws IOException {
-    return Database.writerOf(statePlace(configuration));
+  public OptionalLong agentPid(Configuration configuration) throws IOException {
+    return StateDatabase.ownerPid(stateLocation(configuration));
   }
 
   /// A query of the state database.
   @FunctionalInterface
-  public interface Query<T> {
+  public interface DatabaseQuery<T> {
     /// Runs the query.
     ///
     /// @throws IOException if it fails
-    T in(Database database) throws IOException;
+    T run(StateDatabase database) throws IOException;
   }
 
-  /// The result of a query; empty if [the component has no state][#stateOf].
+  /// The result of a query; empty if [the component has no state][#openState].
   ///
   /// @throws IOException if the state database cannot be read
-  public <T> Optional<T> query(Configuration configuration, String component, Query<T> query)
+  public <T> Optional<T> query(Configuration configuration, String component, DatabaseQuery<T> query)
       throws IOException {
-    try (var database = stateOf(configuration, component).orElse(null)) {
-      return database == null ? Optional.empty() : Optional.of(query.in(database));
+    try (var database = openState(configuration, component).orElse(null)) {
+      return database == null ? Optional.empty() : Optional.of(query.run(database));
     }
   }
 
@@ -113,7 +113,7 @@ public record ProcessEnvironment(
   ///
   /// @param component such as `runs`
   /// @throws StateException if the database cannot be opened
-  public Optional<Database> stateOf(Configuration configuration, String component)
+  public Optional<StateDatabase> openState(Configuration configuration, String component)
       throws StateException {
     try {
       Agent.reserveOf(configuration).release(); // SQLite needs free space even to read
@@ -121,8 +121,8 @@ public record ProcessEnvironment(
       throw new StateException(
           "the disk is full and the reserved space cannot be released: " + e.getMessage(), e);
     }
-    var database = Database.openIfThere(statePlace(configuration));
-    if (database.isEmpty() || database.get().knows(component)) {
+    var database = StateDatabase.openIfExists(stateLocation(configuration));
+    if (database.isEmpty() || database.get().hasComponent(component)) {
       return database;
     }
     database.get().close();
@@ -147,7 +147,7 @@ public record ProcessEnvironment(
   /// The caller as the author of a change.
   ///
   /// @throws IOException if the user ID cannot be read
-  public Author byHand() throws IOException {
-    return Author.byHand(actor(), author(), "local");
+  public ChangeAuthor manualAuthor() throws IOException {
+    return ChangeAuthor.manual(actor(), author(), "local");
   }
 }

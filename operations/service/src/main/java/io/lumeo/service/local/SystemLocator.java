@@ -9,7 +9,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.local.LocatedSystem.Configured;
+import io.lumeo.service.local.LocatedSystem.ConfiguredSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public List<LocatedSystem> all(Consumer<String> warnings) throws StorageSystemException, IOException {
-    if (options.choosesSystem()) {
+    if (options.selectsSystem()) {
       return List.of(defaultSystem());
     }
     var found = new LinkedHashMap<Object, LocatedSystem>();
@@ -71,24 +71,24 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     if (directory.isPresent()) {
       var own = inDirectory("", directory.get());
       found.put(
-          own.known().isPresent()
+          own.loadedConfiguration().isPresent()
               ? identity(own.configured().setup().settings())
               : realPath(directory.get()),
           own);
     }
-    var untrusted = environment.whyPoolDirectoryIsUntrusted();
+    var untrusted = environment.untrustedPoolReason();
     untrusted.ifPresent(warnings);
-    var usual = orWarn(this::usualConfiguration, warnings);
-    var hosts = new ArrayList<Host>();
+    var defaults = orWarn(this::defaultConfiguration, warnings);
+    var hosts = new ArrayList<HostEntry>();
     if (environment.connections().hasLocalLvm()) {
-      hosts.add(local(usual));
+      hosts.add(local(defaults));
     }
-    Stream.concat(usual.stream(), orWarn(this::directoryConfiguration, warnings).stream())
+    Stream.concat(defaults.stream(), orWarn(this::directoryConfiguration, warnings).stream())
         .flatMap(SystemLocator::hostsOf)
         .forEach(hosts::add);
-    for (var system : environment.connections().foundSystems()) {
-      if (hosts.stream().noneMatch(host -> host.settings().standsFor(system))) {
-        hosts.add(new Host(system, usual));
+    for (var system : environment.connections().discoveredSystems()) {
+      if (hosts.stream().noneMatch(host -> host.settings().matchesDetected(system))) {
+        hosts.add(new HostEntry(system, defaults));
       }
     }
     var names = new ArrayList<String>();
@@ -100,7 +100,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         names.add(name);
         try {
           boolean isDefault =
-              directory.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
+              directory.isEmpty() && untrusted.isEmpty() && host.equals(local(defaults));
           found.put(identity, located(isDefault ? "" : name, host));
         } catch (StorageSystemException failure) {
           warnings.accept("skipping %s: %s".formatted(name, failure.getMessage()));
@@ -115,30 +115,30 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageSystemException, IOException {
-    var usual = defaultSystem();
-    if (options.choosesSystem() || defaultDirectory().isPresent()) {
-      return List.of(usual);
+  public List<LocatedSystem> localSystems(List<LocatedSystem> all) throws StorageSystemException, IOException {
+    var defaults = defaultSystem();
+    if (options.selectsSystem() || defaultDirectory().isPresent()) {
+      return List.of(defaults);
     }
-    var found = environment.connections().foundSystems();
+    var found = environment.connections().discoveredSystems();
     var here = new ArrayList<LocatedSystem>();
     for (var system : all) {
       var settings = system.configured().setup().settings();
       if (system.prefix().isEmpty()
-          || found.stream().anyMatch(one -> areOfOneKind(one, settings))
-          || hosts(system.known()).equals(List.of(settings))) {
+          || found.stream().anyMatch(one -> haveSameKind(one, settings))
+          || hosts(system.loadedConfiguration()).equals(List.of(settings))) {
         here.add(system);
       }
     }
-    return here.isEmpty() ? List.of(usual) : here;
+    return here.isEmpty() ? List.of(defaults) : here;
   }
 
-  private static boolean areOfOneKind(HostSettings one, HostSettings other) {
+  private static boolean haveSameKind(HostSettings one, HostSettings other) {
     return one.location().kind().equals(other.location().kind());
   }
 
   /// The prefixes to suggest for an unqualified name.
-  private List<String> othersThan(String prefix) {
+  private List<String> otherPrefixes(String prefix) {
     if (!prefix.isEmpty()) {
       return List.of();
     }
@@ -167,12 +167,12 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
       return inDirectory("", directory.get());
     }
     // Falling back to this host could delete its volume instead of the pool's.
-    var untrusted = environment.whyPoolDirectoryIsUntrusted();
+    var untrusted = environment.untrustedPoolReason();
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
     }
-    if (!environment.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
-      var provided = new ConfiguredHosts(environment).inPlaceOfLvm();
+    if (!environment.connections().hasLocalLvm() && defaultConfiguration().isEmpty()) {
+      var provided = new HostResolver(environment).fallbackSystem();
       if (provided.isPresent()) {
         return host("", provided.get().name());
       }
@@ -186,57 +186,57 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   private Optional<Path> defaultDirectory() throws IOException {
-    return options.directory().isPresent() || environment.whyPoolDirectoryIsUntrusted().isPresent()
+    return options.directory().isPresent() || environment.untrustedPoolReason().isPresent()
         ? options.directory()
         : environment.poolDirectory();
   }
 
   // --- hosts
 
-  private record Host(HostSettings settings, Optional<Configuration> configuration) {}
+  private record HostEntry(HostSettings settings, Optional<Configuration> configuration) {}
 
   private LocatedSystem host(String prefix, String name) throws StorageSystemException, IOException {
-    var usual = usualConfiguration();
+    var defaults = defaultConfiguration();
     if (name.equals(LOCAL)) {
-      return located(prefix, local(usual));
+      return located(prefix, local(defaults));
     }
-    var host = called(name, usual);
+    var host = findByName(name, defaults);
     if (host.isEmpty()) {
-      host = called(name, directoryConfiguration());
+      host = findByName(name, directoryConfiguration());
     }
     return located(
         prefix,
         host.orElseGet(
-            () -> new Host(new ConfiguredHosts(environment).meant(name, hosts(usual)), usual)));
+            () -> new HostEntry(new HostResolver(environment).resolve(name, hosts(defaults)), defaults)));
   }
 
-  private static Host local(Optional<Configuration> usual) {
-    return new Host(ConfiguredHosts.settings(LOCAL, hosts(usual)), usual);
+  private static HostEntry local(Optional<Configuration> defaults) {
+    return new HostEntry(HostResolver.settings(LOCAL, hosts(defaults)), defaults);
   }
 
-  private static Optional<Host> called(String name, Optional<Configuration> configuration) {
+  private static Optional<HostEntry> findByName(String name, Optional<Configuration> configuration) {
     return configuration.stream()
         .flatMap(SystemLocator::hostsOf)
         .filter(host -> host.settings().name().equals(name))
         .findFirst();
   }
 
-  private static Stream<Host> hostsOf(Configuration configuration) {
-    return configuration.hosts().stream().map(host -> new Host(host, Optional.of(configuration)));
+  private static Stream<HostEntry> hostsOf(Configuration configuration) {
+    return configuration.hosts().stream().map(host -> new HostEntry(host, Optional.of(configuration)));
   }
 
   private static List<HostSettings> hosts(Optional<Configuration> configuration) {
     return configuration.map(Configuration::hosts).orElse(List.of());
   }
 
-  private LocatedSystem located(String prefix, Host host) throws StorageSystemException {
-    var systems = new ConfiguredHosts(environment);
+  private LocatedSystem located(String prefix, HostEntry host) throws StorageSystemException {
+    var systems = new HostResolver(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
-    return located(prefix, new Configured(setup, host.configuration()), state);
+    return located(prefix, new ConfiguredSystem(setup, host.configuration()), state);
   }
 
-  private LocatedSystem located(String prefix, Configured system, Path state) {
+  private LocatedSystem located(String prefix, ConfiguredSystem system, Path state) {
     // The name of an ssh host without a configuration is not one that can be typed.
     var name = prefix.isEmpty() ? options.host().orElse(system.setup().name()) : prefix;
     return new LocatedSystem(
@@ -247,7 +247,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         state,
         system.configuration(),
         () -> system,
-        () -> othersThan(prefix));
+        () -> otherPrefixes(prefix));
   }
 
   /// Equal for two names of the same storage.
@@ -266,19 +266,19 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
 
   private LocatedSystem inDirectory(String prefix, Path directory)
       throws StorageSystemException, IOException {
-    if (PoolDirectories.holdsCluster(directory)) {
+    if (PoolDirectories.containsCluster(directory)) {
       var configuration = PoolConfiguration.readOfCluster(directory);
       return located(
-          prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
+          prefix, new HostEntry(configuration.hosts().getFirst(), Optional.of(configuration)));
     }
-    return inDirectory(prefix, directory, new ConfiguredHosts(environment));
+    return inDirectory(prefix, directory, new HostResolver(environment));
   }
 
-  private LocatedSystem inDirectory(String prefix, Path directory, ConfiguredHosts systems)
+  private LocatedSystem inDirectory(String prefix, Path directory, HostResolver systems)
       throws StorageSystemException {
     var state = directory.resolve(PoolConfiguration.STATE);
     var reader =
-        systems.setup(ConfiguredHosts.inDirectory(LOCAL, directory), state, false).system();
+        systems.setup(HostResolver.inDirectory(LOCAL, directory), state, false).system();
     var name = prefix.isEmpty() ? StorageAddress.systemOf(directory) : prefix;
     return new LocatedSystem(
         environment,
@@ -288,29 +288,29 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         state,
         Optional.empty(),
         () -> configured(directory, systems),
-        () -> othersThan(prefix));
+        () -> otherPrefixes(prefix));
   }
 
-  private Configured configured(Path directory, ConfiguredHosts systems)
+  private ConfiguredSystem configured(Path directory, HostResolver systems)
       throws StorageSystemException, IOException {
     boolean isForeign = isServedByAnotherUser(directory);
     var configuration =
         isForeign
-            ? PoolConfiguration.readCallers(directory, options.configuration(), environment)
+            ? PoolConfiguration.readCallerConfiguration(directory, options.configuration(), environment)
             : PoolConfiguration.read(directory, options.configuration(), environment);
     if (configuration.isPresent()) {
       var settings = PoolConfiguration.hostOf(configuration.get(), directory).orElseThrow();
       var state = systems.state(options.state(), configuration);
-      return new Configured(systems.setup(settings, state, options.sudo()), configuration);
+      return new ConfiguredSystem(systems.setup(settings, state, options.sudo()), configuration);
     }
     var own =
         options.state() == null ? PoolConfiguration.ownState(directory) : Optional.<Path>empty();
     // A state directory that serves several pools needs a name for each.
     var name = own.isPresent() ? LOCAL : sharedName(directory);
     var state = own.orElseGet(() -> systems.state(options.state(), configuration));
-    var setup = systems.setup(ConfiguredHosts.inDirectory(name, directory), state, options.sudo());
-    return new Configured(
-        isForeign ? setup.with(new ServedOnly(setup.system(), directory)) : setup, configuration);
+    var setup = systems.setup(HostResolver.inDirectory(name, directory), state, options.sudo());
+    return new ConfiguredSystem(
+        isForeign ? setup.with(new ServerRequiredSystem(setup.system(), directory)) : setup, configuration);
   }
 
   /// Such a pool is changed without its owner's configuration, since its server writes the audit
@@ -332,40 +332,40 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   /// Plans and locks are stored next to the catalog, unless the files belong to a pool directory.
   private LocatedSystem inFiles(Path catalog) throws StorageSystemException, IOException {
     var access = options.filesAccess();
-    var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
+    var systems = new HostResolver(environment, _ -> Optional.of(access));
     var home = options.directoryOfFiles();
     if (home.isPresent()) {
       return inDirectory("", home.get(), systems);
     }
     var directory = catalog.toAbsolutePath().resolveSibling(".").normalize();
     var state = options.state() == null ? Path.of(catalog + ".state") : options.state();
-    var setup = systems.setup(ConfiguredHosts.inDirectory(LOCAL, directory), state, options.sudo());
-    return located("", new Configured(setup, Optional.empty()), state);
+    var setup = systems.setup(HostResolver.inDirectory(LOCAL, directory), state, options.sudo());
+    return located("", new ConfiguredSystem(setup, Optional.empty()), state);
   }
 
   // --- configurations
 
-  private Optional<Configuration> usualConfiguration() throws IOException {
-    return ConfigurationFile.ifThere(options.configuration(), environment);
+  private Optional<Configuration> defaultConfiguration() throws IOException {
+    return ConfigurationFile.readIfPresent(options.configuration(), environment);
   }
 
   private Optional<Configuration> directoryConfiguration() throws IOException {
     var directory = defaultDirectory().filter(Files::isDirectory);
-    if (directory.isPresent() && PoolDirectories.holdsCluster(directory.get())) {
+    if (directory.isPresent() && PoolDirectories.containsCluster(directory.get())) {
       return Optional.of(PoolConfiguration.readOfCluster(directory.get()));
     }
-    return directory.isPresent() && PoolConfiguration.mayNameOthers(directory.get())
+    return directory.isPresent() && PoolConfiguration.mayListOtherHosts(directory.get())
         ? PoolConfiguration.read(directory.get(), null, environment)
         : Optional.empty();
   }
 
-  private interface Reading {
+  private interface ConfigurationSupplier {
     Optional<Configuration> read() throws IOException;
   }
 
-  private static Optional<Configuration> orWarn(Reading reading, Consumer<String> warnings) {
+  private static Optional<Configuration> orWarn(ConfigurationSupplier supplier, Consumer<String> warnings) {
     try {
-      return reading.read();
+      return supplier.read();
     } catch (IOException e) {
       warnings.accept("skipping an unreadable configuration: " + e.getMessage());
       return Optional.empty();

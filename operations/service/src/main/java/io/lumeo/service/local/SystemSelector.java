@@ -50,26 +50,26 @@ public record SystemSelector(
   ///
   /// @throws StorageException if the paths are incomplete
   public Optional<Path> catalog() throws StorageException {
-    return paths.areGiven() ? Optional.of(paths.files().catalog()) : Optional.empty();
+    return paths.isSpecified() ? Optional.of(paths.files().catalog()) : Optional.empty();
   }
 
   /// The directory of that pool, if its files are those of a pool's directory.
   ///
   /// @throws IOException if local I/O fails
   public Optional<Path> directoryOfFiles() throws IOException {
-    return new PoolRef(paths).home();
+    return new PoolLocation(paths).auditDirectory();
   }
 
   /// Opens that pool.
   ///
   /// @throws StorageException if the paths are incomplete
   public PoolConnector filesAccess() throws StorageException {
-    var where = new PoolRef(paths);
+    var location = new PoolLocation(paths);
     var files = paths.files();
     return new PoolConnector() {
       @Override
       public PoolHandle connect() throws IOException {
-        return where.exclusively(() -> PoolHandle.open(files));
+        return location.runExclusively(() -> PoolHandle.open(files));
       }
 
       @Override
@@ -86,47 +86,47 @@ public record SystemSelector(
   }
 
   /// Whether an option names the system.
-  public boolean choosesSystem() {
-    return directory.isPresent() || host.isPresent() || paths.areGiven();
+  public boolean selectsSystem() {
+    return directory.isPresent() || host.isPresent() || paths.isSpecified();
   }
 
   /// The options that make another command select the same system.
   ///
   /// @throws StorageException if the pool paths are incomplete
-  public List<String> words() throws StorageException {
-    var words = new ArrayList<>(hostWords(""));
+  public List<String> arguments() throws StorageException {
+    var arguments = new ArrayList<>(hostArguments(""));
     if (directory.isPresent()) {
-      words.addAll(List.of("--dir", directory.get().toString()));
+      arguments.addAll(List.of("--dir", directory.get().toString()));
     }
-    if (paths.areGiven()) {
-      words.addAll(filesAccess().options());
+    if (paths.isSpecified()) {
+      arguments.addAll(filesAccess().options());
     }
-    return List.copyOf(words);
+    return List.copyOf(arguments);
   }
 
   /// The options by which another command finds the same host.
   ///
   /// @param system that was named in place of `--host`, or empty
-  public List<String> hostWords(String system) {
-    return hostWords(system, configuration);
+  public List<String> hostArguments(String system) {
+    return hostArguments(system, configuration);
   }
 
   /// The host options with a different configuration file, or none.
-  public List<String> hostWords(String system, @Nullable Path file) {
-    var words = new ArrayList<String>();
+  public List<String> hostArguments(String system, @Nullable Path file) {
+    var arguments = new ArrayList<String>();
     var name = system.isEmpty() ? host.orElse(null) : system;
     if (name != null) {
-      words.addAll(List.of("--host", name));
+      arguments.addAll(List.of("--host", name));
     }
     if (sudo) {
-      words.add("--sudo");
+      arguments.add("--sudo");
     }
     if (file != null) {
-      words.addAll(List.of("--config", file.toString()));
+      arguments.addAll(List.of("--config", file.toString()));
     }
     if (state != null) {
-      words.addAll(List.of("--state", state.toString()));
+      arguments.addAll(List.of("--state", state.toString()));
     }
-    return List.copyOf(words);
+    return List.copyOf(arguments);
   }
 }

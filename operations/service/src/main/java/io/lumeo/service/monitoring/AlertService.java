@@ -1,13 +1,13 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.channel.Delivery;
+import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Lists the alerts that an agent has stored, edits the silences in the configuration, and tests
 /// channels. No agent needs to run.
-public record AlertService(LocalContext context) {
+public record AlertService(LocalServiceContext context) {
 
   /// A firing alert.
-  public record Line(
+  public record AlertRow(
       String alert,
       String severity,
       Instant since,
@@ -33,8 +33,8 @@ public record AlertService(LocalContext context) {
       Map<String, String> labels,
       String fingerprint) {
 
-    static Line of(Notice notice) {
-      return new Line(
+    static AlertRow of(AlertNotification notice) {
+      return new AlertRow(
           notice.alert().rule(),
           JsonRecordMapper.enumName(notice.severity()),
           notice.begunAt(),
@@ -47,9 +47,9 @@ public record AlertService(LocalContext context) {
   }
 
   /// The result of sending a test message.
-  public record Tested(String channel, String result, String reason) {
-    static Tested of(Delivery delivery) {
-      return new Tested(delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
+  public record ChannelTestResult(String channel, String result, String reason) {
+    static ChannelTestResult of(DeliveryAttempt delivery) {
+      return new ChannelTestResult(delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
     }
 
     public boolean isDelivered() {
@@ -58,7 +58,7 @@ public record AlertService(LocalContext context) {
   }
 
   /// The alerts that a silence covers. Each field is a glob, or null for any.
-  public record Scope(@Nullable String host, @Nullable String object, @Nullable String rule) {
+  public record SilenceScope(@Nullable String host, @Nullable String object, @Nullable String rule) {
 
     /// Whether no field is set.
     boolean isEmpty() {
@@ -84,21 +84,21 @@ public record AlertService(LocalContext context) {
   /// A new silence.
   ///
   /// @param version of the configuration; null in a dry run
-  public record Silenced(Instant until, @Nullable Version version) {}
+  public record SilenceResult(Instant until, @Nullable Version version) {}
 
   /// Ended silences.
   ///
   /// @param version of the configuration; null in a dry run
-  public record Ended(int count, @Nullable Version version) {}
+  public record UnsilenceResult(int count, @Nullable Version version) {}
 
   /// The alerts of one system, or of all, that fire and are not silenced.
   ///
   /// @throws StorageSystemException if the system is invalid
   /// @throws IOException if no agent has run or the state cannot be read
-  public List<Line> firing(@Nullable String system) throws StorageSystemException, IOException {
-    var only = system == null ? null : context.covered(system);
+  public List<AlertRow> firing(@Nullable String system) throws StorageSystemException, IOException {
+    var only = system == null ? null : context.findConfiguredHost(system);
     var configuration = only == null ? context.configuration() : only.configuration();
-    var state = context.environment().stateOf(configuration, "alerts");
+    var state = context.environment().openState(configuration, "alerts");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
           "no alert data exists because no agent has run yet",
@@ -107,7 +107,7 @@ public record AlertService(LocalContext context) {
     try (var database = state.get()) {
       var firing =
           new OnDemandMonitoring(configuration, database, List.of())
-              .standing(context.now()).stream()
+              .firing(context.now()).stream()
                   .filter(one -> only == null || one.alert().system().equals(only.host()))
                   .toList();
       var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
@@ -119,15 +119,15 @@ public record AlertService(LocalContext context) {
                     changed.get().truncatedTo(ChronoUnit.SECONDS),
                     RemedyAction.DIAGNOSE.of().command()));
       }
-      return firing.stream().map(Line::of).toList();
+      return firing.stream().map(AlertRow::of).toList();
     }
   }
 
   /// Adds a silence to the configuration.
   ///
   /// @throws IOException if the scope or reason is empty, or the configuration cannot be updated
-  public Silenced silence(Scope which, Duration length, String reason) throws IOException {
-    if (which.isEmpty()) {
+  public SilenceResult silence(SilenceScope scope, Duration length, String reason) throws IOException {
+    if (scope.isEmpty()) {
       throw new StorageException.InvalidArgument(
           "a silence requires at least one of --on, --object and --rule");
     }
@@ -137,7 +137,7 @@ public record AlertService(LocalContext context) {
     var store = context.configurationStore("");
     var from = context.now().truncatedTo(ChronoUnit.SECONDS);
     var until = from.plus(length);
-    var silence = new ArrayList<>(which.lines());
+    var silence = new ArrayList<>(scope.lines());
     silence.add(SilenceFile.line("from", from.toString()));
     silence.add(SilenceFile.line("until", until.toString()));
     silence.add(SilenceFile.line("author", context.environment().author()));
@@ -145,18 +145,18 @@ public record AlertService(LocalContext context) {
     var now = store.sources();
     var sources = SilenceFile.in(now).with(silence).replacedIn(now);
     store.parse(sources);
-    return new Silenced(
+    return new SilenceResult(
         until, context.dryRun() ? null : store.replace(now, sources, "silence: " + reason));
   }
 
   /// Ends the silences of exactly this scope.
   ///
   /// @throws IOException if no silence matches or the configuration cannot be updated
-  public Ended unsilence(Scope which, String reason) throws IOException {
+  public UnsilenceResult unsilence(SilenceScope scope, String reason) throws IOException {
     var store = context.configurationStore("");
     var now = store.sources();
     var silences = SilenceFile.in(now);
-    var left = silences.without(which.lines());
+    var left = silences.without(scope.lines());
     var ended = silences.silences().size() - left.silences().size();
     if (ended == 0) {
       throw new StorageException.NotFound(
@@ -165,15 +165,15 @@ public record AlertService(LocalContext context) {
                   .formatted(RemedyAction.SILENCE_ALERTS.of().command())
               : "no silence has exactly this scope; existing silences: " + silences.selections());
     }
-    var why = reason.isBlank() ? "silence ended" : "silence ended: " + reason;
-    return new Ended(
-        ended, context.dryRun() ? null : store.replace(now, left.replacedIn(now), why));
+    var comment = reason.isBlank() ? "silence ended" : "silence ended: " + reason;
+    return new UnsilenceResult(
+        ended, context.dryRun() ? null : store.replace(now, left.replacedIn(now), comment));
   }
 
   /// Sends a test message to one channel, or to all.
   ///
   /// @throws IOException if no channel matches or the configuration cannot be read
-  public List<Tested> test(@Nullable String channel) throws IOException {
+  public List<ChannelTestResult> test(@Nullable String channel) throws IOException {
     var configuration = context.configuration();
     var chosen =
         configuration.channels().stream()
@@ -186,10 +186,10 @@ public record AlertService(LocalContext context) {
               : "the configuration has no channel '%s'".formatted(channel));
     }
     var environment = context.environment();
-    var tested = new ArrayList<Tested>();
+    var tested = new ArrayList<ChannelTestResult>();
     for (var one : chosen) {
       tested.add(
-          Tested.of(
+          ChannelTestResult.of(
               OnDemandMonitoring.test(
                   one,
                   environment.secrets(),

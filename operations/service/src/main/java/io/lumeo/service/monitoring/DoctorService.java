@@ -1,15 +1,15 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.doctor.Doctor;
-import io.lumeo.reports.doctor.Examination;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.reports.doctor.HealthChecker;
+import io.lumeo.reports.doctor.HealthCheckReport;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Checks systems for problems and suggests remedies. It changes nothing.
-public record DoctorService(LocalContext context) {
+public record DoctorService(LocalServiceContext context) {
   /// The problems of the systems that answered.
   ///
   /// @param examined their names, if none was requested
   /// @param skipped the names of the other known systems
   /// @param failure of the first that did not answer, or null
-  public record Report(
-      Examination examination,
+  public record DoctorResult(
+      HealthCheckReport examination,
       List<String> examined,
       List<String> skipped,
       @Nullable StorageSystemException failure) {
@@ -43,18 +43,18 @@ public record DoctorService(LocalContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Report examine(String name) throws StorageSystemException, IOException {
+  public DoctorResult examine(String name) throws StorageSystemException, IOException {
 
-    if (!name.isEmpty() || context.selector().choosesSystem()) {
-      return new Report(examine(context.locator().locate(name)), List.of(), List.of(), null);
+    if (!name.isEmpty() || context.selector().selectsSystem()) {
+      return new DoctorResult(examine(context.locator().locate(name)), List.of(), List.of(), null);
     }
     var locator = context.locator();
     var warnings = new ArrayList<String>();
     var all = locator.all(warnings::add);
-    var examinations = new ArrayList<Examination>();
+    var examinations = new ArrayList<HealthCheckReport>();
     var examined = new ArrayList<String>();
     StorageSystemException first = null;
-    for (var located : locator.here(all)) {
+    for (var located : locator.localSystems(all)) {
       try {
         examinations.add(examine(located));
         examined.add(located.name());
@@ -70,54 +70,54 @@ public record DoctorService(LocalContext context) {
     if (examinations.isEmpty()) {
       throw Objects.requireNonNull(first);
     }
-    return new Report(
-        together(examinations),
+    return new DoctorResult(
+        merge(examinations),
         examined,
         all.stream().map(LocatedSystem::name).filter(one -> !examined.contains(one)).toList(),
         first);
   }
 
-  private static Examination together(List<Examination> all) {
-    return new Examination(
-        all.stream().map(Examination::system).collect(Collectors.joining(", ")),
+  private static HealthCheckReport merge(List<HealthCheckReport> all) {
+    return new HealthCheckReport(
+        all.stream().map(HealthCheckReport::system).collect(Collectors.joining(", ")),
         all.getFirst().takenAt(),
-        all.stream().flatMap(one -> one.findings().stream()).toList(),
+        all.stream().flatMap(one -> one.problems().stream()).toList(),
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private Examination examine(LocatedSystem target) throws StorageSystemException, IOException {
+  private HealthCheckReport examine(LocatedSystem target) throws StorageSystemException, IOException {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();
-    var words = target.commandOptions(context.selector());
-    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, words));
+    var options = target.commandOptions(context.selector());
+    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
     var inventory = diagnosis.inventory();
-    var rules = configuration.map(OnDemandMonitoring::rules).orElse(Rules.defaults());
-    return knowing(
-        configuration, inventory, Doctor.examine(diagnosis, host.advisor(inventory, words), rules));
+    var rules = configuration.map(OnDemandMonitoring::rules).orElse(BuiltInAlertRules.defaults());
+    return withGrowthRules(
+        configuration, inventory, HealthChecker.check(diagnosis, host.advisor(inventory, options), rules));
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.
-  private Examination knowing(
-      Optional<Configuration> configuration, Inventory inventory, Examination examination) {
+  private HealthCheckReport withGrowthRules(
+      Optional<Configuration> configuration, Inventory inventory, HealthCheckReport examination) {
     var extended =
         configuration.stream()
             .flatMap(rules ->
-                GrowthItem.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
+                AutoExtendCandidate.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
                     .stream())
             .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
-            .map(GrowthItem::uuid)
+            .map(AutoExtendCandidate::uuid)
             .collect(Collectors.toUnmodifiableSet());
     return extended.isEmpty()
         ? examination
-        : examination.whereLumeoExtends(extended, isWatched(configuration.orElseThrow()));
+        : examination.withManagedGrowth(extended, isAgentRunning(configuration.orElseThrow()));
   }
 
   /// Whether an agent is known to run here. An unreachable state must not prevent the report on the
   /// host.
-  private boolean isWatched(Configuration configuration) {
+  private boolean isAgentRunning(Configuration configuration) {
     try {
-      return context.environment().agentOf(configuration).isPresent();
+      return context.environment().agentPid(configuration).isPresent();
     } catch (IOException unknown) {
       return false;
     }

@@ -1,21 +1,21 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.Scenario;
+import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.agent.forecast.UsageForecast;
-import io.lumeo.agent.watch.Demand;
+import io.lumeo.agent.watch.IoDemand;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.forecasts.Crossing;
-import io.lumeo.forecasts.Purchase;
+import io.lumeo.forecasts.LimitCrossingEstimate;
+import io.lumeo.forecasts.CapacityRequirement;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.local.HostPoll;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.local.LocatedSystem.Configured;
-import io.lumeo.state.Database;
+import io.lumeo.service.local.LocatedSystem.ConfiguredSystem;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -40,7 +40,7 @@ public final class ForecastService implements AutoCloseable {
   private static final Duration MONTH = Duration.ofHours(365 * 24 / 12);
 
   /// The forecast horizon is two years.
-  private static final int MOST_MONTHS = 24;
+  private static final int MAX_MONTHS = 24;
 
   /// The usage ratio from which remedies are shown even without a date.
   private static final double NEARLY_FULL = 0.8;
@@ -49,18 +49,18 @@ public final class ForecastService implements AutoCloseable {
   /// pools.
   private static final double HALF_FULL = 0.5;
 
-  private final LocalContext context;
+  private final LocalServiceContext context;
   private final @Nullable StorageAddress address;
   private final List<SystemForecast> polled = new ArrayList<>();
 
   /// The state databases that are open, by their directories.
-  private final Map<Path, Optional<Database>> samples = new HashMap<>();
+  private final Map<Path, Optional<StateDatabase>> samples = new HashMap<>();
 
   /// The UUID of the addressed object; null for all.
   private @Nullable String object;
 
   /// @param address a system, pool or volume; null for all systems
-  public ForecastService(LocalContext context, @Nullable StorageAddress address) {
+  public ForecastService(LocalServiceContext context, @Nullable StorageAddress address) {
     this.context = context;
     this.address = address;
   }
@@ -98,19 +98,19 @@ public final class ForecastService implements AutoCloseable {
   /// The usage forecasts, the soonest to fill first.
   ///
   /// @throws StorageException if the addressed object has none
-  public List<ForecastLine> fillings() throws StorageException {
-    var fillings =
+  public List<ForecastRow> forecasts() throws StorageException {
+    var forecasts =
         polled.stream()
-            .flatMap(host -> host.fillings().stream().map(usage -> new Filling(host, usage)))
-            .filter(filling -> isMeant(filling.usage().uuid()))
-            .sorted(Filling.SOONEST_FIRST)
+            .flatMap(host -> host.usageForecasts().stream().map(usage -> new ResourceForecast(host, usage)))
+            .filter(resource -> isSelected(resource.usage().uuid()))
+            .sorted(ResourceForecast.SOONEST_FIRST)
             .toList();
-    if (object != null && fillings.isEmpty()) {
+    if (object != null && forecasts.isEmpty()) {
       throw unknown(address);
     }
-    long first = fillings.stream().takeWhile(filling -> filling.usage().averted()).count();
-    return IntStream.range(0, fillings.size())
-        .mapToObj(i -> line(fillings.get(i), i == first))
+    long first = forecasts.stream().takeWhile(resource -> resource.usage().averted()).count();
+    return IntStream.range(0, forecasts.size())
+        .mapToObj(i -> line(forecasts.get(i), i == first))
         .toList();
   }
 
@@ -118,22 +118,22 @@ public final class ForecastService implements AutoCloseable {
   ///
   /// @throws StorageException if there are no samples, the address matches nothing, or the months
   ///     are not in 1 to 24
-  public List<PurchaseLine> purchases(int ahead) throws StorageException {
+  public List<CapacityPlanRow> purchases(int months) throws StorageException {
     var hosts = measured(polled);
-    if (ahead < 1 || ahead > MOST_MONTHS) {
+    if (months < 1 || months > MAX_MONTHS) {
       throw new StorageException.InvalidArgument(
-          "invalid number of months %d: expected 1 to %d".formatted(ahead, MOST_MONTHS));
+          "invalid number of months %d: expected 1 to %d".formatted(months, MAX_MONTHS));
     }
-    var day = context.now().plus(MONTH.multipliedBy(ahead));
-    var lines = new ArrayList<PurchaseLine>();
-    var all = new ArrayList<Purchase>();
+    var day = context.now().plus(MONTH.multipliedBy(months));
+    var lines = new ArrayList<CapacityPlanRow>();
+    var all = new ArrayList<CapacityRequirement>();
     for (var host : hosts) {
       for (var group : host.inventory().rootPools()) {
         var name = host.name(group.uuid());
-        if (isMeant(group.uuid())) {
+        if (isSelected(group.uuid())) {
           var purchase = host.outlook().purchase(host.inventory(), group, day);
           all.add(purchase);
-          lines.add(PurchaseLine.of(host.names().systemName(), name, purchase));
+          lines.add(CapacityPlanRow.of(host.names().systemName(), name, purchase));
         }
       }
     }
@@ -141,7 +141,7 @@ public final class ForecastService implements AutoCloseable {
       throw unknown(address);
     }
     if (lines.size() > 1) {
-      lines.add(PurchaseLine.of("", "", Purchase.sum(all)));
+      lines.add(CapacityPlanRow.of("", "", CapacityRequirement.total(all)));
     }
     return lines;
   }
@@ -149,14 +149,14 @@ public final class ForecastService implements AutoCloseable {
   /// The load of volumes relative to their benchmark results.
   ///
   /// @throws StorageException if load samples or benchmark results are missing
-  public List<LoadLine> loads() throws StorageException {
+  public List<LoadForecastRow> loads() throws StorageException {
     var hosts = measured(polled);
-    var lines = new ArrayList<LoadLine>();
+    var lines = new ArrayList<LoadForecastRow>();
     for (var host : hosts) {
       for (var demand : demands(host)) {
         var name = host.name(demand.uuid());
-        if (isMeant(demand.uuid())) {
-          lines.add(LoadLine.of(host.names().systemName(), name, demand));
+        if (isSelected(demand.uuid())) {
+          lines.add(LoadForecastRow.of(host.names().systemName(), name, demand));
         }
       }
     }
@@ -173,21 +173,21 @@ public final class ForecastService implements AutoCloseable {
   /// The effect of each scenario on the date when a pool is full.
   ///
   /// @throws StorageException if there are no samples or the address is not a pool
-  public List<WhatIfLine> whatIf(List<Scenario> suppositions) throws StorageException {
+  public List<WhatIfRow> whatIf(List<WhatIfScenario> scenarios) throws StorageException {
     var hosts = measured(polled);
-    var lines = new ArrayList<WhatIfLine>();
+    var lines = new ArrayList<WhatIfRow>();
     var isKnown = false;
     var now = context.now();
     for (var host : hosts) {
       for (var pool : host.inventory().pools()) {
         var name = host.name(pool.uuid());
-        if (object == null ? pool.isThin() : isMeant(pool.uuid())) {
+        if (object == null ? pool.isThin() : isSelected(pool.uuid())) {
           isKnown = true;
-          for (var supposition : suppositions) {
+          for (var scenario : scenarios) {
             host.history()
-                .flatMap(history -> history.whatIf(host.outlook(), pool, supposition, now))
+                .flatMap(history -> history.whatIf(host.outlook(), pool, scenario, now))
                 .ifPresent(
-                    whatIf -> lines.add(WhatIfLine.of(host.names().systemName(), name, whatIf)));
+                    whatIf -> lines.add(WhatIfRow.of(host.names().systemName(), name, whatIf)));
           }
         }
       }
@@ -202,7 +202,7 @@ public final class ForecastService implements AutoCloseable {
 
   @Override
   public void close() {
-    samples.values().forEach(database -> database.ifPresent(Database::close));
+    samples.values().forEach(database -> database.ifPresent(StateDatabase::close));
   }
 
   /// Adds the forecast of each system that answers, and warns of the others.
@@ -211,24 +211,24 @@ public final class ForecastService implements AutoCloseable {
   ///   LVM
   private List<HostPoll> forecast(List<LocatedSystem> systems, List<SystemForecast> hosts)
       throws StorageSystemException, IOException {
-    var configured = new ArrayList<Configured>();
+    var configured = new ArrayList<ConfiguredSystem>();
     for (var system : systems) {
       configured.add(system.open());
     }
-    var setups = configured.stream().map(Configured::setup).toList();
+    var setups = configured.stream().map(ConfiguredSystem::setup).toList();
     var polls = HostPoll.all(setups, context.environment().time());
-    boolean noneAnswers = polls.stream().allMatch(poll -> poll.failure() != null);
+    boolean allFailed = polls.stream().allMatch(poll -> poll.failure() != null);
     var counted = new ArrayList<HostPoll>();
     for (int i = 0; i < systems.size(); i++) {
       var system = systems.get(i);
       var setup = setups.get(i);
 
-      var seen = polls.get(i).seenOrWarn(system.name(), systems.size() == 1, context.requester());
+      var seen = polls.get(i).resultOrWarn(system.name(), systems.size() == 1, context.requester());
       if (seen.isPresent()) {
         hosts.add(forecast(system, seen.get(), configured.get(i).configuration()));
       }
       boolean isDirectory = setup.settings().location().selectingDirectory().isPresent();
-      if (seen.isPresent() || noneAnswers || isDirectory || configured.get(i).isListed()) {
+      if (seen.isPresent() || allFailed || isDirectory || configured.get(i).isListed()) {
         counted.add(polls.get(i));
       }
     }
@@ -236,19 +236,19 @@ public final class ForecastService implements AutoCloseable {
   }
 
   private SystemForecast forecast(
-      LocatedSystem system, PollResult.Seen look, Optional<Configuration> configuration)
+      LocatedSystem system, PollResult.Success poll, Optional<Configuration> configuration)
       throws StorageSystemException, IOException {
-    var database = Optional.<Database>empty();
+    var database = Optional.<StateDatabase>empty();
     if (configuration.isPresent()) {
       var state = configuration.get().state();
       if (!samples.containsKey(state)) {
-        samples.put(state, context.environment().stateOf(configuration.get(), "samples"));
+        samples.put(state, context.environment().openState(configuration.get(), "samples"));
       }
       database = samples.getOrDefault(state, database);
     }
     return SystemForecast.of(
-        system.names(look.inventory()),
-        look,
+        system.names(poll.inventory()),
+        poll,
         configuration,
         database,
         system.commandOptions(context.selector()),
@@ -282,13 +282,13 @@ public final class ForecastService implements AutoCloseable {
   }
 
   /// The forecast of one resource, with its system.
-  private record Filling(SystemForecast host, UsageForecast usage) {
-    static final Comparator<Filling> SOONEST_FIRST =
-        Comparator.comparing((Filling filling) -> orNever(filling.when().likely()))
-            .thenComparing(filling -> orNever(filling.when().early()))
-            .thenComparingDouble(filling -> -filling.share());
+  private record ResourceForecast(SystemForecast host, UsageForecast usage) {
+    static final Comparator<ResourceForecast> SOONEST_FIRST =
+        Comparator.comparing((ResourceForecast resource) -> orNever(resource.when().likely()))
+            .thenComparing(resource -> orNever(resource.when().early()))
+            .thenComparingDouble(resource -> -resource.share());
 
-    Crossing when() {
+    LimitCrossingEstimate when() {
       return usage.outlook().reaches(usage.limitBytes());
     }
 
@@ -302,14 +302,14 @@ public final class ForecastService implements AutoCloseable {
   }
 
   /// Remedies are planned only where needed: a host can have hundreds of file systems.
-  private ForecastLine line(Filling filling, boolean isFirst) {
+  private ForecastRow line(ResourceForecast resource, boolean isFirst) {
     double enough = isFirst ? HALF_FULL : NEARLY_FULL;
-    boolean isPressing =
-        !filling.usage().averted() && (filling.when().isForeseen() || filling.share() >= enough);
-    return ForecastLine.of(filling.host(), filling.usage(), object != null || isPressing);
+    boolean isUrgent =
+        !resource.usage().averted() && (resource.when().isPredicted() || resource.share() >= enough);
+    return ForecastRow.of(resource.host(), resource.usage(), object != null || isUrgent);
   }
 
-  private boolean isMeant(String uuid) {
+  private boolean isSelected(String uuid) {
     return object == null || object.equals(uuid);
   }
 
@@ -319,7 +319,7 @@ public final class ForecastService implements AutoCloseable {
         RemedyAction.FORECAST.of().withInstruction("list all forecasts with '{command}'"));
   }
 
-  private List<Demand> demands(SystemForecast host) {
+  private List<IoDemand> demands(SystemForecast host) {
     var now = context.now();
     return host.history()
         .map(history -> history.demands(host.inventory().system(), now))

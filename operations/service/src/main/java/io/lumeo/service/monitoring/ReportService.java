@@ -7,12 +7,12 @@ import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ReportSettings.Content;
 import io.lumeo.configuration.settings.ReportSettings.Format;
-import io.lumeo.configuration.settings.TimetableSettings;
+import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
 import io.lumeo.service.local.HostPoll;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Creates a report from a poll of the hosts and from what an agent has stored.
-public record ReportService(LocalContext context) {
+public record ReportService(LocalServiceContext context) {
   /// Returns the report as Markdown or HTML.
   ///
   /// @param name a configured report, `SYSTEM:` for one system, or null for everything
@@ -33,7 +33,7 @@ public record ReportService(LocalContext context) {
   public String create(@Nullable String name, Duration period, boolean html)
       throws StorageSystemException, IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {
-      var covered = context.covered(name);
+      var covered = context.findConfiguredHost(name);
       return report(covered.configuration(), allOf(new Glob(covered.host())), period, html);
     }
     var read = context.configuration();
@@ -43,7 +43,7 @@ public record ReportService(LocalContext context) {
   private String report(Configuration read, ReportSettings settings, Duration period, boolean html)
       throws StorageSystemException, IOException {
     var environment = context.environment();
-    var state = environment.stateOf(read, "samples");
+    var state = environment.openState(read, "samples");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
           "cannot create a report: no usage samples exist yet",
@@ -61,14 +61,14 @@ public record ReportService(LocalContext context) {
                 .formatted(RemedyAction.DIAGNOSE.of().command()));
       }
       boolean asHtml = html || settings.format() == Format.HTML;
-      return asHtml ? HtmlReport.of(data) : MarkdownReport.of(data);
+      return asHtml ? HtmlReport.render(data) : MarkdownReport.render(data);
     }
   }
 
   private static ReportSettings allOf(Glob hosts) {
     return new ReportSettings(
         "now",
-        new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
+        new ScheduleSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
         Format.MARKDOWN,
         EnumSet.allOf(Content.class),
         List.of(hosts),

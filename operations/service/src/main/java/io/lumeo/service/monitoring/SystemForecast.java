@@ -5,7 +5,7 @@ import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -29,21 +29,21 @@ record SystemForecast(
   /// @param options the options that select the system in suggested commands
   static SystemForecast of(
       VolumeNameResolver names,
-      PollResult.Seen look,
+      PollResult.Success poll,
       Optional<Configuration> configuration,
-      Optional<Database> samples,
+      Optional<StateDatabase> samples,
       List<String> options,
       Instant now) {
-    var inventory = look.inventory();
+    var inventory = poll.inventory();
     var history =
         samples.map(database ->
-            new OnDemandMonitoring(configuration.orElseThrow(), database, List.of(look)));
+            new OnDemandMonitoring(configuration.orElseThrow(), database, List.of(poll)));
     var growth = configuration.map(Configuration::growth).orElse(List.of());
     var outlook =
         history
-            .flatMap(measured -> measured.forecast(look.host().name(), now))
+            .flatMap(measured -> measured.forecast(poll.host().name(), now))
             .orElseGet(() -> HostForecast.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
-    var advisor = look.host().advisor(inventory, options).withSnapshotSpace(outlook.spaces());
+    var advisor = poll.host().advisor(inventory, options).withSnapshotSpace(outlook.spaces());
     return new SystemForecast(names, outlook, advisor, history);
   }
 
@@ -60,9 +60,9 @@ record SystemForecast(
         .orElse(uuid);
   }
 
-  List<UsageForecast> fillings() {
+  List<UsageForecast> usageForecasts() {
     return history
-        .map(measured -> measured.fillings(outlook))
+        .map(measured -> measured.usageForecasts(outlook))
         .orElseGet(() -> UsageForecast.of(inventory(), outlook, List.of()));
   }
 }

@@ -2,18 +2,18 @@ package io.lumeo.service.monitoring;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.forecasts.TuningResults;
-import io.lumeo.service.Activity;
-import io.lumeo.service.Declined;
-import io.lumeo.service.local.LocalContext;
-import io.lumeo.state.Database;
+import io.lumeo.forecasts.TuningResultStore;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ConfirmationDeclinedException;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.tuning.Effort;
-import io.lumeo.tuning.Place;
-import io.lumeo.tuning.Study;
-import io.lumeo.tuning.Tuner;
+import io.lumeo.tuning.BenchmarkLimits;
+import io.lumeo.tuning.ScratchLocation;
+import io.lumeo.tuning.TuningReport;
+import io.lumeo.tuning.StorageTuner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,62 +22,62 @@ import java.util.List;
 import java.util.Optional;
 
 /// Benchmarks configuration choices on scratch volumes, after confirmation, and stores the results.
-public record TuningService(LocalContext context, Place place, Effort effort) {
+public record TuningService(LocalServiceContext context, ScratchLocation place, BenchmarkLimits effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
   /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study chunkSize(List<Long> candidates) throws StorageSystemException, IOException {
-    return study(tuner -> tuner.chunkSize(place, candidates, effort));
+  public TuningReport chunkSize(List<Long> candidates) throws StorageSystemException, IOException {
+    return benchmark(tuner -> tuner.chunkSize(place, candidates, effort));
   }
 
   /// Measures the overhead of snapshots.
   ///
   /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study snapshotCost() throws StorageSystemException, IOException {
-    return study(tuner -> tuner.snapshotCost(place, effort));
+  public TuningReport snapshotCost() throws StorageSystemException, IOException {
+    return benchmark(tuner -> tuner.snapshotCost(place, effort));
   }
 
   /// Compares volume layouts.
   ///
   /// @throws StorageSystemException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public Study layout() throws StorageSystemException, IOException {
-    return study(tuner -> tuner.layout(place, effort));
+  public TuningReport layout() throws StorageSystemException, IOException {
+    return benchmark(tuner -> tuner.layout(place, effort));
   }
 
-  private interface Work {
-    Study with(Tuner tuner) throws StorageSystemException;
+  private interface TunerTask {
+    TuningReport run(StorageTuner tuner) throws StorageSystemException;
   }
 
-  private Study study(Work work) throws StorageSystemException, IOException {
+  private TuningReport benchmark(TunerTask work) throws StorageSystemException, IOException {
     context.requireNoDryRun("tuning");
-    var located = context.locator().locate(context.selector().choosesSystem() ? "" : "local");
+    var located = context.locator().locate(context.selector().selectsSystem() ? "" : "local");
     var system = located.configured();
     context.requester().stop().arm();
-    try (var database = Database.open(baseline(located.state(), system.configuration()));
-        var progress = context.progress(Activity.STEPS)) {
-      return work.with(
-          new Tuner(
+    try (var database = StateDatabase.open(baseline(located.state(), system.configuration()));
+        var progress = context.progress(ProgressKind.STEPS)) {
+      return work.run(
+          new StorageTuner(
               system.setup().commands(),
-              TuningResults.open(database),
+              TuningResultStore.open(database),
               context.time(),
-              this::consents,
+              this::confirm,
               progress));
-    } catch (UncheckedIOException nobodyToAsk) {
-      throw nobodyToAsk.getCause();
+    } catch (UncheckedIOException promptFailure) {
+      throw promptFailure.getCause();
     }
   }
 
-  private boolean consents(String question) {
+  private boolean confirm(String prompt) {
     try {
-      context.confirm(question);
+      context.confirm(prompt);
       return true;
-    } catch (Declined _) {
+    } catch (ConfirmationDeclinedException _) {
       return false; // the tuner reports it
-    } catch (IOException nobodyToAsk) {
-      throw new UncheckedIOException(nobodyToAsk);
+    } catch (IOException promptFailure) {
+      throw new UncheckedIOException(promptFailure);
     }
   }
 
@@ -87,9 +87,9 @@ public record TuningService(LocalContext context, Place place, Effort effort) {
     var place =
         configuration
             .filter(read -> read.state().equals(directory))
-            .map(context.environment()::statePlace)
+            .map(context.environment()::stateLocation)
             .orElseGet(() -> new SqliteFile(directory.resolve("state.db")));
-    var agent = Database.writerOf(place);
+    var agent = StateDatabase.ownerPid(place);
     if (agent.isPresent()) {
       throw new StorageException.Busy(
           "the agent (process %d) is running and would distort the results; stop it first"

@@ -15,13 +15,13 @@ public enum FileSystemType {
   }
 
   /// The name that `blkid` and `mount` use.
-  String word() {
+  String typeName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
   @Override
   public String toString() {
-    return word();
+    return typeName();
   }
 
   String debianPackage() {
@@ -29,7 +29,7 @@ public enum FileSystemType {
   }
 
   /// The command that creates the file system on `device`.
-  List<String> make(String device) {
-    return List.of("mkfs." + word(), "-q", device);
+  List<String> mkfsCommand(String device) {
+    return List.of("mkfs." + typeName(), "-q", device);
   }
 }

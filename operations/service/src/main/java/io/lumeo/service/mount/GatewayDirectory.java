@@ -19,14 +19,14 @@ record GatewayDirectory(Path directory) {
   /// The state of an exported volume.
   ///
   /// @param written whether it contains any data
-  record Export(boolean readOnly, boolean written) {}
+  record ExportState(boolean readOnly, boolean written) {}
 
   /// Empty for the directory of a pool.
   static Optional<GatewayDirectory> at(Path directory) {
     boolean isOfNode =
         Files.isDirectory(directory.resolve("certificates"))
-            && !PoolDirectories.holdsPool(directory);
-    return isOfNode || PoolDirectories.holdsCluster(directory)
+            && !PoolDirectories.containsPool(directory);
+    return isOfNode || PoolDirectories.containsCluster(directory)
         ? Optional.of(new GatewayDirectory(directory))
         : Optional.empty();
   }
@@ -35,7 +35,7 @@ record GatewayDirectory(Path directory) {
   /// used.
   boolean hasCredentials() throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
-      return PoolDirectories.holdsCluster(directory) && trusted.foreignOwner().isEmpty();
+      return PoolDirectories.containsCluster(directory) && trusted.foreignOwner().isEmpty();
     }
   }
 
@@ -53,7 +53,7 @@ record GatewayDirectory(Path directory) {
   /// Queries the gateway.
   ///
   /// @throws StorageException.Denied if the socket is not served by the directory's owner
-  Export inspect(String volume) throws IOException {
+  ExportState inspect(String volume) throws IOException {
     try (var client = NbdClient.connect(UnixDomainSocketAddress.of(socket()), volume);
         var trusted = TrustedDirectory.open(directory)) {
       if (trusted.foreignOwner().isPresent()
@@ -70,7 +70,7 @@ record GatewayDirectory(Path directory) {
             written.set(state != ExtentState.HOLE && state != ExtentState.ZERO);
             return !written.get();
           });
-      return new Export(client.isReadOnly(), written.get());
+      return new ExportState(client.isReadOnly(), written.get());
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.Optional;
 public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
   /// This guard alone.
   public MountGuard(Path directory) {
-    this(directory, (_, _) -> new Open());
+    this(directory, (_, _) -> new Allowed());
   }
 
   /// Puts this guard in front of `next` if the system has a `directory`.
@@ -28,7 +28,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
   }
 
   @Override
-  public Verdict judge(StorageSystem system, Change change) throws StorageSystemException {
+  public Verdict check(StorageSystem system, Change change) throws StorageSystemException {
     List<String> uuids =
         switch (change) {
           case Change.Trash c -> List.of(c.volume());
@@ -39,7 +39,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
           case Change.Rename c -> List.of(c.volume());
           default -> List.of();
         };
-    if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
+    if (!uuids.isEmpty() && MountRecordStore.mayExist(directory)) {
       var names = new VolumeNameResolver(system.basicInventory());
       for (var volume : names.inventory().volumes()) {
         if (uuids.contains(volume.uuid())) {
@@ -51,7 +51,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
         }
       }
     }
-    if (change instanceof Change.SendPoolMessage message && MountRecords.mayExist(directory)) {
+    if (change instanceof Change.SendPoolMessage message && MountRecordStore.mayExist(directory)) {
       for (var volume : system.basicInventory().volumes()) {
         // A message names the device by its number, which only the details have.
         if (mountPoint(volume.storedName()).isPresent()
@@ -61,7 +61,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
         }
       }
     }
-    return next.judge(system, change);
+    return next.check(system, change);
   }
 
   private void requireUnmounted(String name) throws StorageSystemException {
@@ -69,14 +69,14 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
     if (mountPoint.isPresent()) {
       throw new StorageSystemException.Busy(
           "'%s' is mounted at %s".formatted(name, mountPoint.get()),
-          Mounts.unmountRemedy(name, directory)
+          VolumeMounter.unmountRemedy(name, directory)
               .withInstruction("unmount it first with '{command}'"));
     }
   }
 
   private Optional<String> mountPoint(String name) throws StorageSystemException {
     try {
-      return new Mounts(directory, new Tools()).mountPoint(name);
+      return new VolumeMounter(directory, new ExternalToolRunner()).mountPoint(name);
     } catch (IOException e) {
       throw new StorageSystemException.Denied(
           "cannot determine whether '%s' is mounted: %s".formatted(name, e.getMessage()));

@@ -1,8 +1,8 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.service.client.ServerClient;
-import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -14,13 +14,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Mounts volumes of a served pool, or of a cluster through a gateway. Requires root.
-public record MountService(LocalContext context) {
+public record MountService(LocalServiceContext context) {
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
   /// @param fileSystem created if the volume was never written; or null
   /// @param suid whether set-user-ID bits and file capabilities take effect
   /// @param dev whether device files can be opened
-  public record Options(
+  public record MountOptions(
       Path mountPoint,
       @Nullable FileSystemType fileSystem,
       boolean readOnly,
@@ -32,41 +32,41 @@ public record MountService(LocalContext context) {
   /// @param directory of its pool or gateway
   /// @param foreignOwner of that directory, if it is neither the caller nor root
   /// @param mount null in a dry run
-  public record Mounted(
-      String name, Path directory, Optional<String> foreignOwner, @Nullable Mount mount) {}
+  public record MountResult(
+      String name, Path directory, Optional<String> foreignOwner, @Nullable MountRecord mount) {}
 
   /// Mounts a volume. One of another user's pool needs confirmation.
   ///
   /// @throws StorageSystemException if the volume does not exist
   /// @throws IOException if the caller is not root or declines, or a mount step fails
-  public Mounted mount(StorageAddress address, Options options) throws StorageSystemException, IOException {
+  public MountResult mount(StorageAddress address, MountOptions options) throws StorageSystemException, IOException {
     var directory = directory(address);
     var request = request(directory, address, options);
-    var mounts = new Mounts(directory, new Tools());
+    var mounts = new VolumeMounter(directory, new ExternalToolRunner());
     mounts.check(request);
     var owner = mounts.foreignOwner();
     if (context.dryRun()) {
-      return new Mounted(request.name(), directory, owner, null);
+      return new MountResult(request.name(), directory, owner, null);
     }
     if (owner.isPresent()) {
       confirmForeign(directory, request.name(), owner.get());
     }
-    return new Mounted(request.name(), directory, owner, mounts.mount(request));
+    return new MountResult(request.name(), directory, owner, mounts.mount(request));
   }
 
   /// Unmounts a volume and detaches its device, also if its server has died.
   ///
   /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not mounted
-  public Mount unmount(StorageAddress address) throws StorageSystemException, IOException {
+  public MountRecord unmount(StorageAddress address) throws StorageSystemException, IOException {
     var directory = directory(address);
-    var name = ownName(directory, address);
-    var mounts = new Mounts(directory, new Tools());
+    var name = recordName(directory, address);
+    var mounts = new VolumeMounter(directory, new ExternalToolRunner());
     return context.dryRun() ? mounts.find(name) : mounts.umount(name);
   }
 
   private Path directory(StorageAddress address) throws StorageSystemException, IOException {
-    if (context.selector().paths().areGiven()) {
+    if (context.selector().paths().isSpecified()) {
       throw noDirectory();
     }
     var system = address.system();
@@ -79,12 +79,12 @@ public record MountService(LocalContext context) {
         : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
   }
 
-  private Mounts.Request request(Path directory, StorageAddress address, Options options)
+  private VolumeMounter.MountRequest request(Path directory, StorageAddress address, MountOptions options)
       throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
     String name;
     String exportName;
-    GatewayDirectory.Export export;
+    GatewayDirectory.ExportState export;
     if (gateway.isPresent()) {
       var volume = lookUp(directory, address);
       name = volume.map(Volume::storedName).orElse(address.path());
@@ -96,11 +96,11 @@ public record MountService(LocalContext context) {
       name = volume.storedName();
       exportName = exportName(volume);
       export =
-          new GatewayDirectory.Export(
+          new GatewayDirectory.ExportState(
               volume.isSnapshot(),
               data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
     }
-    return new Mounts.Request(
+    return new VolumeMounter.MountRequest(
         name,
         exportName,
         options.mountPoint().toAbsolutePath(),
@@ -118,7 +118,7 @@ public record MountService(LocalContext context) {
 
   /// The key of the mount record. A plain name is not resolved: a gateway directory has no
   /// credentials, and unmounting must work after the server has died.
-  private String ownName(Path dir, StorageAddress address) throws StorageSystemException, IOException {
+  private String recordName(Path dir, StorageAddress address) throws StorageSystemException, IOException {
     return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
   }
 
@@ -137,7 +137,7 @@ public record MountService(LocalContext context) {
       context.warn(warning);
     }
     context.confirm(warning);
-    var server = ServerClient.find(directory);
+    var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
       server.get().open(name).close(); // fails if another user serves the socket
     }

@@ -18,7 +18,7 @@ record MountTable(List<Entry> entries) {
   /// One mount: the device (or whatever the source is called) and the directory.
   record Entry(String directory, String source) {}
 
-  static MountTable now() throws IOException {
+  static MountTable read() throws IOException {
     return parse(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.UTF_8));
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The kernel's NBD devices, `/dev/nbd0` and on, read from `/sys` and `/proc`.
 final class NbdDevices {
-  private static final int MOST = 1024;
+  private static final int MAX_DEVICES = 1024;
 
   /// The index of the start time among the fields of `/proc/PID/stat` after the name.
   private static final int START_FIELD = 19;
@@ -29,11 +29,11 @@ final class NbdDevices {
   ///   whether the process has ended or not
   /// @param startTicks when that process began, in clock ticks since the machine started; null when
   ///   it has ended
-  record Connection(long pid, @Nullable Long startTicks) {
+  record DeviceConnection(long pid, @Nullable Long startTicks) {
 
     /// Whether `now`, seen later on the same device, is still this connection. Pids are reused, so
     /// a known process must also have the same start time.
-    boolean isStill(Connection now) {
+    boolean matches(DeviceConnection now) {
       return pid == now.pid && (startTicks == null || startTicks.equals(now.startTicks));
     }
   }
@@ -44,8 +44,8 @@ final class NbdDevices {
   }
 
   /// The first unconnected device.
-  String free() throws StorageException {
-    return IntStream.range(0, MOST)
+  String findFree() throws StorageException {
+    return IntStream.range(0, MAX_DEVICES)
         .mapToObj(i -> "/dev/nbd" + i)
         .filter(device -> Files.exists(root.resolve(device.substring(1))))
         .filter(device -> Files.notExists(pidFile(device)))
@@ -56,10 +56,10 @@ final class NbdDevices {
   }
 
   /// The device's current connection, if any.
-  Optional<Connection> connection(String device) throws IOException {
+  Optional<DeviceConnection> connection(String device) throws IOException {
     try {
       var pid = Long.parseLong(Files.readString(pidFile(device)).strip());
-      return Optional.of(new Connection(pid, startTicks(pid)));
+      return Optional.of(new DeviceConnection(pid, startTicks(pid)));
     } catch (NoSuchFileException _) {
       return Optional.empty();
     }

@@ -1,9 +1,9 @@
 package io.lumeo.service.policy;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
-import io.lumeo.agent.runs.GrowthRun;
+import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.TrimRun;
@@ -13,9 +13,9 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.local.LocalContext;
-import io.lumeo.service.local.LocalOperations;
-import io.lumeo.service.local.LocatedSystem.Configured;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.local.LocalStateSession;
+import io.lumeo.service.local.LocatedSystem.ConfiguredSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -28,23 +28,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the agent's periodic work on demand: growth, trims and retention.
-public record MaintenanceService(LocalContext context) {
+public record MaintenanceService(LocalServiceContext context) {
   /// Applies the growth rules.
   ///
   /// @throws IOException if the configuration or the state database cannot be read
   /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> grow() throws IOException, InterruptedException {
     var configuration = context.configuration();
-    try (var place = context.workspace(Optional.of(configuration))) {
-      var state = place.state(place.openProblems());
+    try (var session = context.workspace(Optional.of(configuration))) {
+      var state = session.state(session.openProblems());
       return new PolicyRunService(context)
           .forEach(
               configuration,
               host -> {
                 var inventory = host.system().inventory();
                 var now = context.now();
-                var forecasts = place.forecasts(host, inventory, now);
-                var growth = new GrowthRun(new RunContext(host, state, forecasts, () -> false));
+                var forecasts = session.forecasts(host, inventory, now);
+                var growth = new AutoExtendRun(new RunContext(host, state, forecasts, () -> false));
                 return OperationResult.of(host.name(), growth.run(inventory));
               });
     }
@@ -59,8 +59,8 @@ public record MaintenanceService(LocalContext context) {
     var configuration = context.configuration();
     var trims = trims(configuration, name);
     context.requester().stop().arm();
-    try (var place = context.workspace(Optional.of(configuration))) {
-      return new PolicyRunService(context).forEach(configuration, host -> trim(place, host, trims));
+    try (var session = context.workspace(Optional.of(configuration))) {
+      return new PolicyRunService(context).forEach(configuration, host -> trim(session, host, trims));
     }
   }
 
@@ -78,7 +78,7 @@ public record MaintenanceService(LocalContext context) {
     var covering =
         located.isPresent() ? located.get().configuration() : Optional.of(context.configuration());
     var configuration =
-        covering.orElseGet(() -> Configuration.standard(context.environment().usualState()));
+        covering.orElseGet(() -> Configuration.defaults(context.environment().defaultState()));
     var known = configuration.policyIds();
     if (policy == null && known.isEmpty()) {
       throw new StorageException.NotFound(
@@ -89,12 +89,12 @@ public record MaintenanceService(LocalContext context) {
         policy == null
             ? "expired snapshots of all policies will be moved to the trash"
             : "expired snapshots of policy %s will be moved to the trash".formatted(policy));
-    try (var place = context.workspace(covering)) {
+    try (var session = context.workspace(covering)) {
       var found = new AtomicBoolean();
-      PolicyRunService.PerHost work = host -> prune(place, host, configuration, policy, found);
+      PolicyRunService.HostOperation work = host -> prune(session, host, configuration, policy, found);
       var results =
           located.isPresent()
-              ? work.with(located.get().setup())
+              ? work.run(located.get().setup())
               : new PolicyRunService(context).forEach(configuration, work);
       if (policy != null && !known.contains(policy) && !found.get()) {
         throw new StorageException.NotFound(
@@ -121,9 +121,9 @@ public record MaintenanceService(LocalContext context) {
   }
 
   private List<OperationResult> trim(
-      LocalOperations place, HostSetup host, List<TrimSettings> trims)
+      LocalStateSession session, ManagedHost host, List<TrimSettings> trims)
       throws StorageSystemException, IOException {
-    var run = place.on(host, ForecastSource.none(), context.requester().stop()::isAsked);
+    var run = session.runContext(host, ForecastSource.none(), context.requester().stop()::isRequested);
     var lines = new ArrayList<OperationResult>();
     for (var settings : trims) {
       var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());
@@ -143,7 +143,7 @@ public record MaintenanceService(LocalContext context) {
   }
 
   /// The selected system; empty for all configured hosts.
-  private Optional<Configured> located(StorageAddress address) throws StorageSystemException, IOException {
+  private Optional<ConfiguredSystem> located(StorageAddress address) throws StorageSystemException, IOException {
     if (address.system().isEmpty()
         && context.selector().host().isEmpty()
         && (context.selector().configuration() != null || Files.exists(context.file().path()))) {
@@ -154,19 +154,19 @@ public record MaintenanceService(LocalContext context) {
 
   /// @param found set if a removed policy has left any snapshot
   private static List<OperationResult> prune(
-      LocalOperations place,
-      HostSetup host,
+      LocalStateSession session,
+      ManagedHost host,
       Configuration configuration,
       @Nullable String policy,
       AtomicBoolean found)
       throws StorageSystemException, IOException {
     var known = configuration.policyIds();
-    var retention = new RetentionRun(place.on(host));
+    var retention = new RetentionRun(session.runContext(host));
     if (policy != null && !known.contains(policy)) {
       var inventory = host.system().basicInventory();
-      var left = RetentionRun.leftBehind(inventory, known).getOrDefault(policy, List.of());
+      var left = RetentionRun.orphanedSnapshots(inventory, known).getOrDefault(policy, List.of());
       found.compareAndSet(false, !left.isEmpty());
-      return OperationResult.of(host.name(), retention.runLeftBehind(inventory, left));
+      return OperationResult.of(host.name(), retention.deleteOrphaned(inventory, left));
     }
     var lines = new ArrayList<OperationResult>();
     for (var settings : configuration.policiesOn(host.name())) {

@@ -1,12 +1,12 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.GrowthExplanation;
-import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
-import io.lumeo.agent.runs.RunNow;
+import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
@@ -29,17 +29,17 @@ public record PolicyRunService(ServiceContext context) {
   /// A run of a policy.
   ///
   /// @param selected the number of volumes that it selects
-  public record Run(int selected, List<OperationResult> results) {}
+  public record PolicyRunResult(int selected, List<OperationResult> results) {}
 
   /// An object that a growth rule covers, and the current decision.
-  public record Growth(GrowthItem item, GrowthExplanation explanation) {}
+  public record GrowthStatus(AutoExtendCandidate item, GrowthExplanation explanation) {}
 
   /// Runs the hooks and snapshots of a policy, and then its retention.
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
   /// @throws InterruptedException if the thread is interrupted
-  public Run run(String id) throws StorageSystemException, IOException, InterruptedException {
+  public PolicyRunResult run(String id) throws StorageSystemException, IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
     var selected = new AtomicInteger();
@@ -49,14 +49,14 @@ public record PolicyRunService(ServiceContext context) {
               configuration,
               host -> {
                 var inventory = host.system().basicInventory();
-                var ended = RunNow.run(workspace.on(host, inventory), policy, inventory);
+                var ended = ManualPolicyRun.run(workspace.runContext(host, inventory), policy, inventory);
                 selected.addAndGet(ended.selected());
                 return Stream.concat(
-                        results(host, "snapshot.create", ended.made()),
+                        results(host, "snapshot.create", ended.created()),
                         results(host, "snapshot.delete", ended.deleted()))
                     .toList();
               });
-      return new Run(selected.get(), results);
+      return new PolicyRunResult(selected.get(), results);
     }
   }
 
@@ -82,7 +82,7 @@ public record PolicyRunService(ServiceContext context) {
                       + " '{command}'")
                       .formatted(RemedyAction.LIST_POLICIES.of().command())));
     }
-    return context.survey(
+    return context.collectFromHosts(
         configuration,
         (inventory, _) -> {
           var explained = RetentionExplanation.of(policies, inventory, context.now());
@@ -95,39 +95,39 @@ public record PolicyRunService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostResults<Growth> growth() throws StorageSystemException, IOException {
+  public HostResults<GrowthStatus> growth() throws StorageSystemException, IOException {
     var configuration = context.configuration();
-    return context.survey(
+    return context.collectFromHosts(
         configuration,
-        (seen, forecasts) ->
-            GrowthItem.of(seen.system(), seen, configuration.growth(), forecasts.get()).stream()
+        (inventory, forecasts) ->
+            AutoExtendCandidate.of(inventory.system(), inventory, configuration.growth(), forecasts.get()).stream()
                 .map(item ->
-                    new Growth(item, GrowthExplanation.of(seen.system(), item, context.now())))
+                    new GrowthStatus(item, GrowthExplanation.of(inventory.system(), item, context.now())))
                 .toList());
   }
 
   /// Work on one host.
   @FunctionalInterface
-  interface PerHost {
-    List<OperationResult> with(HostSetup host)
+  interface HostOperation {
+    List<OperationResult> run(ManagedHost host)
         throws StorageSystemException, IOException, InterruptedException;
   }
 
-  List<OperationResult> forEach(Configuration configuration, PerHost work)
+  List<OperationResult> forEach(Configuration configuration, HostOperation work)
       throws IOException, InterruptedException {
     var results = new ArrayList<OperationResult>();
     for (var host : context.hosts(configuration)) {
       try {
-        results.addAll(work.with(context.open(configuration, host)));
+        results.addAll(work.run(context.open(configuration, host)));
       } catch (StorageSystemException failure) {
         results.add(OperationResult.of(host.name(), "", new ActionResult.Failed(failure)));
       }
-      context.changed(host.name());
+      context.refresh(host.name());
     }
     return results;
   }
 
-  private static Stream<OperationResult> results(HostSetup host, String verb, RunReport report) {
+  private static Stream<OperationResult> results(ManagedHost host, String verb, RunReport report) {
     return OperationResult.of(host.name(), report).stream().map(result -> result.withVerb(verb));
   }
 }

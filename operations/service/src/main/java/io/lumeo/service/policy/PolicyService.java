@@ -11,13 +11,13 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.configuration.settings.Selector;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.ConfigurationStore;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -44,7 +44,7 @@ public record PolicyService(ServiceContext context) {
   /// @param next when the next run is due
   /// @param last when the last run started on any host; null if it never ran
   /// @param copied the time up to which all snapshots are replicated; null if none is
-  public record Summary(
+  public record PolicySummary(
       String id,
       String title,
       boolean enabled,
@@ -57,7 +57,7 @@ public record PolicyService(ServiceContext context) {
       @Nullable Instant copied) {}
 
   /// All settings of a policy.
-  public record Details(
+  public record PolicyDetails(
       String id,
       String title,
       boolean enabled,
@@ -82,34 +82,34 @@ public record PolicyService(ServiceContext context) {
   /// @param details of the policy afterwards; null if it is removed
   /// @param version of the active configuration; 0 in a dry run
   /// @param hasAgent whether an agent runs the policies; false in a dry run
-  public record Edited(
-      String policy, String action, @Nullable Details details, int version, boolean hasAgent) {}
+  public record PolicyEditResult(
+      String policy, String action, @Nullable PolicyDetails details, int version, boolean hasAgent) {}
 
   /// The files after an edit of one policy.
-  public record Draft(String verb, String policy, List<SourceText> sources) {}
+  public record EditedSources(String verb, String policy, List<ConfigFileText> sources) {}
 
   /// An edit of the current files.
   @FunctionalInterface
-  public interface Edit {
+  public interface PolicyEdit {
     /// Applies the edit.
     ///
     /// @throws StorageSystemException if the policy cannot be edited
     /// @throws IOException if the caller declines or lacks permission
-    Draft of(PolicyEditor editor) throws StorageSystemException, IOException;
+    EditedSources of(PolicyEditor editor) throws StorageSystemException, IOException;
   }
 
   /// Lists the policies.
   ///
   /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public List<Summary> list() throws StorageSystemException, IOException {
+  public List<PolicySummary> list() throws StorageSystemException, IOException {
     var configuration = context.configuration();
     return context.withState(
         configuration,
         "runs",
         state ->
             configuration.policies().stream()
-                .map(policy -> line(policy, status(state, configuration, policy)))
+                .map(policy -> summary(policy, status(state, configuration, policy)))
                 .toList());
   }
 
@@ -117,7 +117,7 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if it does not exist
   /// @throws IOException if the configuration or the state database cannot be read
-  public Details details(String id) throws StorageSystemException, IOException {
+  public PolicyDetails details(String id) throws StorageSystemException, IOException {
     return details(find(context.configuration(), id), status(id));
   }
 
@@ -146,7 +146,7 @@ public record PolicyService(ServiceContext context) {
             : List.of(find(configuration, id));
     var now = context.now();
     var runs = new ArrayList<NextRun>();
-    all.forEach(terms -> runs.addAll(NextRun.of(terms.id(), terms.timetable(), now, count)));
+    all.forEach(resolved -> runs.addAll(NextRun.of(resolved.id(), resolved.timetable(), now, count)));
     runs.sort(Comparator.comparing(NextRun::due).thenComparing(NextRun::policy));
     return runs;
   }
@@ -157,7 +157,7 @@ public record PolicyService(ServiceContext context) {
   /// @param volumes addresses or patterns, all in one configuration
   /// @throws StorageSystemException if a volume does not exist or the ID is in use
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public Edited add(
+  public PolicyEditResult add(
       @Nullable String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
       throws StorageSystemException, IOException {
     var selection = select(volumes, settings);
@@ -167,8 +167,8 @@ public record PolicyService(ServiceContext context) {
         editor -> {
           var former =
               RetentionRun.formerPolicies(selection.systems(), editor.configuration().policyIds());
-          var name = id == null ? editor.freeId(selection.change(), former) : id;
-          return new Draft("add", name, editor.add(name, selection.change(), former));
+          var name = id == null ? editor.generateId(selection.change(), former) : id;
+          return new EditedSources("add", name, editor.add(name, selection.change(), former));
         });
   }
 
@@ -178,7 +178,7 @@ public record PolicyService(ServiceContext context) {
   /// @param isAdministrator whether the caller may change the volumes of one with hooks or copies
   /// @throws StorageSystemException if the policy or a volume does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public Edited change(
+  public PolicyEditResult change(
       String id,
       List<StorageAddress> volumes,
       PolicyChange settings,
@@ -193,7 +193,7 @@ public record PolicyService(ServiceContext context) {
           if (!volumes.isEmpty() && !isAdministrator) {
             requireMayRetarget(editor.configuration().policy(id));
           }
-          return new Draft("change", id, editor.change(id, selection.change()));
+          return new EditedSources("change", id, editor.change(id, selection.change()));
         });
   }
 
@@ -201,14 +201,14 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public Edited pause(String id, boolean paused, String reason) throws StorageSystemException, IOException {
+  public PolicyEditResult pause(String id, boolean paused, String reason) throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
         editor -> {
           boolean differs = editor.configuration().policy(id).enabled() == paused;
           var sources = differs ? editor.change(id, PolicyChange.pause(paused)) : editor.sources();
-          return new Draft(paused ? "pause" : "resume", id, sources);
+          return new EditedSources(paused ? "pause" : "resume", id, sources);
         });
   }
 
@@ -216,19 +216,19 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the caller declines or the configuration cannot be updated
-  public Edited remove(String id, String reason) throws StorageSystemException, IOException {
+  public PolicyEditResult remove(String id, String reason) throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
         editor -> {
           var sources = editor.remove(id);
-          context.confirm("policy '%s' will be removed; %s".formatted(id, leftBehind(id).text()));
-          return new Draft("remove", id, sources);
+          context.confirm("policy '%s' will be removed; %s".formatted(id, pruneRemedy(id).text()));
+          return new EditedSources("remove", id, sources);
         });
   }
 
   /// How to delete the snapshots of a removed policy.
-  public static Remedy leftBehind(String id) {
+  public static Remedy pruneRemedy(String id) {
     return RemedyAction.PRUNE_SNAPSHOTS
         .of(id)
         .withInstruction("its snapshots will remain until you delete them with '{command}'");
@@ -238,32 +238,32 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the edit is rejected
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public Edited edit(ConfigurationStore store, String reason, Edit edit)
+  public PolicyEditResult edit(ConfigurationStore store, String reason, PolicyEdit edit)
       throws StorageSystemException, IOException {
     synchronized (store.monitor()) {
       var editor = store.editor();
-      var draft = edit.of(editor);
-      var id = draft.policy();
-      var after = store.parse(draft.sources());
-      var action = "%s policy '%s'".formatted(draft.verb(), id);
+      var edited = edit.of(editor);
+      var id = edited.policy();
+      var after = store.parse(edited.sources());
+      var action = "%s policy '%s'".formatted(edited.verb(), id);
       var details =
           after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;
       if (context.dryRun()) {
-        return new Edited(id, action, details, 0, false);
+        return new PolicyEditResult(id, action, details, 0, false);
       }
       var version =
-          store.replace(editor.sources(), draft.sources(), reason.isEmpty() ? action : reason);
-      return new Edited(id, action, details, version.number(), context.hasAgent(after));
+          store.replace(editor.sources(), edited.sources(), reason.isEmpty() ? action : reason);
+      return new PolicyEditResult(id, action, details, version.number(), context.hasAgent(after));
     }
   }
 
-  private record Selection(
+  private record ResolvedVolumes(
       ConfigurationStore store, PolicyChange change, List<Inventory> systems) {}
 
-  private Selection select(List<StorageAddress> volumes, PolicyChange settings)
+  private ResolvedVolumes select(List<StorageAddress> volumes, PolicyChange settings)
       throws StorageSystemException, IOException {
     var store = context.configurationStore(volumes.isEmpty() ? "" : volumes.getFirst().system());
-    var selectors = new ArrayList<Selector>();
+    var selectors = new ArrayList<VolumeSelector>();
     var systems = new HashMap<String, VolumeNameResolver>();
     for (var address : volumes) {
       var names = systems.get(address.system());
@@ -291,7 +291,7 @@ public record PolicyService(ServiceContext context) {
             settings.keep(),
             settings.retention(),
             settings.paused());
-    return new Selection(
+    return new ResolvedVolumes(
         store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
   }
 
@@ -307,15 +307,15 @@ public record PolicyService(ServiceContext context) {
   }
 
   private static PolicyStatus status(
-      Optional<Database> state, Configuration configuration, PolicySettings policy) {
+      Optional<StateDatabase> state, Configuration configuration, PolicySettings policy) {
     return state
         .map(database -> PolicyStatus.of(RunHistory.view(database), configuration, policy))
         .orElse(PolicyStatus.NONE);
   }
 
-  private Details details(ResolvedPolicy terms, PolicyStatus status) {
-    var settings = terms.settings();
-    return new Details(
+  private PolicyDetails details(ResolvedPolicy resolved, PolicyStatus status) {
+    var settings = resolved.settings();
+    return new PolicyDetails(
         settings.id(),
         settings.title(),
         settings.enabled(),
@@ -323,21 +323,21 @@ public record PolicyService(ServiceContext context) {
         settings.timetable().zone().getId(),
         settings.timetable().jitter().toSeconds(),
         settings.timetable().catchUp().map(Duration::toSeconds).orElse(null),
-        words(settings.volumes()),
-        words(settings.except()),
+        format(settings.volumes()),
+        format(settings.except()),
         settings.together(),
-        PolicyWords.keeps(terms),
+        PolicyFormatter.retentionRules(resolved),
         JsonRecordMapper.enumName(settings.snapshot().kind()),
-        settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
-        PolicyWords.hooks(settings),
-        settings.verification().map(PolicyWords::verification).orElse(null),
-        PolicyWords.copies(settings, status.copies()),
-        nextRun(terms));
+        settings.minimumFree().map(PolicyFormatter::minimumFree).orElse(null),
+        PolicyFormatter.hooks(settings),
+        settings.verification().map(PolicyFormatter::verification).orElse(null),
+        PolicyFormatter.copies(settings, status.copies()),
+        nextRun(resolved));
   }
 
-  private Summary line(PolicySettings policy, PolicyStatus status) {
+  private PolicySummary summary(PolicySettings policy, PolicyStatus status) {
     var last = status.lastRun();
-    return new Summary(
+    return new PolicySummary(
         policy.id(),
         policy.title(),
         policy.enabled(),
@@ -350,12 +350,12 @@ public record PolicyService(ServiceContext context) {
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
   }
 
-  private Instant nextRun(ResolvedPolicy terms) {
-    return NextRun.of(terms.id(), terms.timetable(), context.now(), 1).getFirst().due();
+  private Instant nextRun(ResolvedPolicy resolved) {
+    return NextRun.of(resolved.id(), resolved.timetable(), context.now(), 1).getFirst().due();
   }
 
-  private static List<String> words(List<Selector> selectors) {
-    return selectors.stream().map(Selector::toString).toList();
+  private static List<String> format(List<VolumeSelector> selectors) {
+    return selectors.stream().map(VolumeSelector::toString).toList();
   }
 
   private static ResolvedPolicy find(Configuration configuration, String id) throws StorageSystemException {

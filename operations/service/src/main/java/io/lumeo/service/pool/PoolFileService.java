@@ -7,12 +7,12 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.pools.ExportController;
 import io.lumeo.pools.PoolStatusLineView;
-import io.lumeo.service.Activity;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.ServerClient;
-import io.lumeo.service.local.LocalContext;
-import io.lumeo.service.local.PoolRef;
+import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.local.PoolLocation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.MetadataCheckReport;
 import io.lumeo.thin.repair.OfflineMetadataTools;
@@ -30,45 +30,45 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates one of Lumeo's own pools, and checks, dumps and rebuilds its metadata. Except for
 /// [#status], the pool must not be open.
-public record PoolFileService(LocalContext context, PoolRef pool) {
+public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   /// A new pool.
   ///
   /// @param plan what is created, as an imperative
   /// @param maxMetadataBytes the most metadata that the format can use
   /// @param pool null in a dry run
-  public record Created(String plan, long maxMetadataBytes, @Nullable ThinPoolView pool) {}
+  public record PoolCreationResult(String plan, long maxMetadataBytes, @Nullable ThinPoolView pool) {}
 
   /// The destination of rebuilt metadata.
   ///
   /// @param into a new file or blank device; null to replace the pool's metadata
   /// @param metadataBytes 0 for the size of the device or of the old metadata
   /// @param preview receives the report before confirmation is requested
-  public record Rebuild(
+  public record RebuildTarget(
       @Nullable Path into, long metadataBytes, Consumer<MetadataRecoveryReport> preview) {}
 
   /// The result of a repair.
   ///
   /// @param recovery null if the check found nothing to repair
-  public record Repaired(MetadataCheckReport check, @Nullable MetadataRecoveryReport recovery) {}
+  public record PoolRepairResult(MetadataCheckReport check, @Nullable MetadataRecoveryReport recovery) {}
 
   /// Creates the files of the pool.
   ///
   /// @throws StorageException.AlreadyExists if a file holds a pool
-  public Created create(PoolSpec spec) throws IOException {
-    pool.refuseCluster();
+  public PoolCreationResult create(PoolSpec spec) throws IOException {
+    pool.rejectCluster();
     var files = pool.files();
     var format = spec.format(files);
-    var wanted = new NewPool(files, format);
+    var wanted = new PoolProvisioner(files, format);
     wanted.check();
     var plan = wanted.describe(pool.toString());
     if (context.dryRun()) {
-      return new Created(plan, ThinVolumeManager.maxMetadataBytes(), null);
+      return new PoolCreationResult(plan, ThinVolumeManager.maxMetadataBytes(), null);
     }
     if (pool.isDirectory()) {
       TrustedDirectory.openOrCreate(pool.directory()).close();
     }
     try (var volumes = ThinVolumeManager.create(files, format)) {
-      return new Created(
+      return new PoolCreationResult(
           plan, ThinVolumeManager.maxMetadataBytes(), new PoolHandle(volumes, ExportController.NONE).pool());
     }
   }
@@ -78,16 +78,16 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @throws StorageSystemException if the server is unreachable or returns an error
   /// @throws IOException if the pool cannot be opened
   public PoolStatusLineView status() throws StorageSystemException, IOException {
-    pool.refuseCluster();
+    pool.rejectCluster();
     var server =
-        pool.isDirectory() ? ServerClient.find(pool.directory()) : Optional.<ServerClient>empty();
+        pool.isDirectory() ? PoolServerClient.find(pool.directory()) : Optional.<PoolServerClient>empty();
     if (server.isPresent()) {
       return server.get().status();
     }
     try (var open =
         pool.isDirectory()
-            ? DirectoryPool.files(pool.directory()).connect()
-            : pool.exclusively(() -> PoolHandle.open(pool.files()))) {
+            ? DirectoryPoolSystem.files(pool.directory()).connect()
+            : pool.runExclusively(() -> PoolHandle.open(pool.files()))) {
       return open.status();
     }
   }
@@ -96,7 +96,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   ///
   /// @throws IOException if the pool is in use or unreadable
   public MetadataCheckReport check(boolean clearNeedsCheck) throws IOException {
-    refuseServed("check");
+    requireNotServed("check");
     var files = pool.filesOrMetadata();
     return clearNeedsCheck
         ? audit()
@@ -104,17 +104,17 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
                 pool,
                 "pool.check",
                 () ->
-                    watched("checking", progress -> OfflineMetadataTools.clearNeedsCheck(files, progress)))
-        : watched("checking", progress -> OfflineMetadataTools.check(files, progress));
+                    runWithProgress("checking", progress -> OfflineMetadataTools.clearNeedsCheck(files, progress)))
+        : runWithProgress("checking", progress -> OfflineMetadataTools.check(files, progress));
   }
 
   /// Writes the metadata in the XML format of `thin_dump`.
   ///
   /// @throws IOException if the pool is in use or unreadable, or the output fails
   public void dump(OutputStream out, ProgressMonitor progress) throws IOException {
-    refuseServed("dump");
-    pool.exclusively(() -> {
-      OfflineMetadataTools.dump(pool.filesOrMetadata(), out, labelled("dumping", progress));
+    requireNotServed("dump");
+    pool.runExclusively(() -> {
+      OfflineMetadataTools.dump(pool.filesOrMetadata(), out, labeled("dumping", progress));
       return pool;
     });
   }
@@ -124,9 +124,9 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @param root the block of the root to use; 0 for the best candidate
   /// @param dataBlockBytes 0 unless neither the superblock nor the catalog has it
   /// @throws IOException if the pool is in use, the rebuild fails, or the caller declines
-  public Repaired repair(long root, long dataBlockBytes, Rebuild target) throws IOException {
-    refuseServed("repair");
-    var check = watched("checking", progress -> ThinVolumeManager.check(pool.files(), progress));
+  public PoolRepairResult repair(long root, long dataBlockBytes, RebuildTarget target) throws IOException {
+    requireNotServed("repair");
+    var check = runWithProgress("checking", progress -> ThinVolumeManager.check(pool.files(), progress));
     if (check.isClean() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
@@ -135,9 +135,9 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
                 + " %1$s.damaged.catalog to %2$s")
                 .formatted(pool.files().metadata(), pool.files().catalog()));
       }
-      return new Repaired(check, null);
+      return new PoolRepairResult(check, null);
     }
-    return new Repaired(
+    return new PoolRepairResult(
         check,
         rebuild(
             target,
@@ -149,8 +149,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// Rebuilds the metadata from a dump, after confirmation.
   ///
   /// @throws IOException if the pool is in use, the dump is invalid, or the caller declines
-  public MetadataRecoveryReport restore(Path dump, Rebuild target) throws IOException {
-    refuseServed("restore");
+  public MetadataRecoveryReport restore(Path dump, RebuildTarget target) throws IOException {
+    requireNotServed("restore");
     return rebuild(
         target,
         "restore",
@@ -177,22 +177,22 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
         .anyMatch(taken -> !taken.inSuperblock() && !taken.noted());
   }
 
-  private interface Build {
-    MetadataRecoveryReport with(MetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
+  private interface RebuildStep {
+    MetadataRecoveryReport run(MetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
   }
 
-  private MetadataRecoveryReport rebuild(Rebuild target, String verb, String warning, Build build)
+  private MetadataRecoveryReport rebuild(RebuildTarget target, String verb, String warning, RebuildStep build)
       throws IOException {
     var into = target.into();
     try (var recovery = new MetadataRecovery(pool.files(), into, target.metadataBytes())) {
-      var report = watched("rebuilding", progress -> build.with(recovery, progress));
+      var report = runWithProgress("rebuilding", progress -> build.run(recovery, progress));
       target.preview().accept(report);
       if (context.dryRun()) {
         return report;
       }
-      PoolRef.Work<MetadataRecoveryReport> install =
+      PoolLocation.PoolOperation<MetadataRecoveryReport> install =
           () ->
-              watched(
+              runWithProgress(
                   "installing",
                   progress -> {
                     recovery.install(progress);
@@ -212,31 +212,31 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     }
   }
 
-  private interface Watched<T> {
-    T with(io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
+  private interface ProgressTask<T> {
+    T run(io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
   }
 
-  private <T> T watched(String label, Watched<T> work) throws IOException {
-    try (var progress = context.progress(Activity.STEPS)) {
-      return pool.exclusively(() -> work.with(labelled(label, progress)));
+  private <T> T runWithProgress(String label, ProgressTask<T> work) throws IOException {
+    try (var progress = context.progress(ProgressKind.STEPS)) {
+      return pool.runExclusively(() -> work.run(labeled(label, progress)));
     }
   }
 
-  private static io.lumeo.thin.PoolProgressMonitor labelled(String label, ProgressMonitor progress) {
+  private static io.lumeo.thin.PoolProgressMonitor labeled(String label, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(label, done, total);
       return !progress.isCancelled();
     };
   }
 
-  private PoolAudit audit() {
-    return new PoolAudit(context.environment(), context::warn);
+  private OfflinePoolAuditor audit() {
+    return new OfflinePoolAuditor(context.environment(), context::warn);
   }
 
   /// Identifies the pool's server, which the lock error would not. Also rejects a cluster
   /// directory.
-  private void refuseServed(String verb) throws IOException {
-    pool.refuseCluster();
+  private void requireNotServed(String verb) throws IOException {
+    pool.rejectCluster();
     if (!pool.isDirectory()) {
       return;
     }

@@ -25,9 +25,9 @@ public record PoolService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport update(StorageAddress pool, PoolChange wanted) throws StorageSystemException, IOException {
-    return ChangeRunner.one(
-        context, pool.system(), names -> wanted.of(find(names, pool.path(), Pool::isThin).uuid()));
+  public ChangeReport update(StorageAddress pool, PoolUpdateRequest wanted) throws StorageSystemException, IOException {
+    return ChangeRunner.runOne(
+        context, pool.system(), names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
@@ -45,14 +45,14 @@ public record PoolService(ServiceContext context) {
   /// @param summary for the report
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport configure(StorageAddress pool, PoolChange settings, String summary)
+  public ChangeReport configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
         names ->
             ChangeSet.of(settings.options(thinPool(names, pool).uuid()).toPortableChanges())
-                .saying(summary));
+                .withSummary(summary));
   }
 
   /// Configures auto-extend for a thin pool.
@@ -62,13 +62,13 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoExtend(
-      StorageAddress pool, PoolChange settings, int thresholdPercent, int stepPercent)
+      StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
       throws StorageSystemException, IOException {
-    return ChangeRunner.one(
+    return ChangeRunner.runOne(
         context,
         pool.system(),
         names ->
-            selfExtension(
+            autoExtendChange(
                 settings.options(thinPool(names, pool).uuid()), thresholdPercent, stepPercent));
   }
 
@@ -83,7 +83,7 @@ public record PoolService(ServiceContext context) {
         names -> {
           var uuid = find(names, pool.path(), Pool::isThin).uuid();
           return ChangeSet.of(new Change.SendPoolMessage(uuid, message))
-              .saying("'%s' done".formatted(message));
+              .withSummary("'%s' done".formatted(message));
         });
   }
 
@@ -134,11 +134,11 @@ public record PoolService(ServiceContext context) {
             ? ""
             : " and %s of metadata".formatted(HumanFormat.flooredBytes(metadataBytes));
     return ChangeSet.of(changes)
-        .saying(
+        .withSummary(
             "pool extended to %s of data%s".formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
   }
 
-  private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)
+  private static Change autoExtendChange(Change.SetPoolOptions wanted, int threshold, int step)
       throws StorageException {
     if (wanted.hasAdvancedOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
       throw new StorageException.InvalidArgument(

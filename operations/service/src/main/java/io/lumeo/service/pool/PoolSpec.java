@@ -21,22 +21,22 @@ public record PoolSpec(
     long metadataBytes,
     long blockBytes,
     boolean skipBlockZeroing,
-    PoolChange settings) {
+    PoolUpdateRequest settings) {
 
   /// The minimum for a pool in its own directory. The file is sparse, so it costs no space.
-  private static final long LEAST_DATA_BYTES = 16L << 30;
+  private static final long MIN_DATA_BYTES = 16L << 30;
 
-  private static final long LEAST_BLOCK_BYTES = 64 << 10;
+  private static final long MIN_BLOCK_BYTES = 64 << 10;
 
-  private static final long MOST_BLOCK_BYTES = 1 << 30;
+  private static final long MAX_BLOCK_BYTES = 1 << 30;
 
   static final PoolSpec DEFAULT =
       new PoolSpec(
           null,
           0,
-          LEAST_BLOCK_BYTES,
+          MIN_BLOCK_BYTES,
           false,
-          new PoolChange(
+          new PoolUpdateRequest(
               null, null, List.of(), null, null, null, null, null, null, null, null, null));
 
   /// Computes the format of a new pool in `files`.
@@ -44,9 +44,9 @@ public record PoolSpec(
   /// @throws IOException if a size or setting is invalid, or the data file cannot be read
   public ThinVolumeManager.FormatOptions format(PoolFiles files) throws IOException {
 
-    if (blockBytes < LEAST_BLOCK_BYTES
-        || blockBytes > MOST_BLOCK_BYTES
-        || blockBytes % LEAST_BLOCK_BYTES != 0) {
+    if (blockBytes < MIN_BLOCK_BYTES
+        || blockBytes > MAX_BLOCK_BYTES
+        || blockBytes % MIN_BLOCK_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           "invalid data block size %s: expected 64 KiB to 1 GiB in steps of 64 KiB"
               .formatted(HumanFormat.flooredBytes(blockBytes)));
@@ -66,9 +66,9 @@ public record PoolSpec(
         return device.sizeBytes();
       }
     }
-    var free = NewPool.existingDirectory(data).toFile().getUsableSpace();
-    var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
-    return generous - generous % blockBytes;
+    var free = PoolProvisioner.existingDirectory(data).toFile().getUsableSpace();
+    var sizeBytes = Math.max(MIN_DATA_BYTES, free / 10 * 9);
+    return sizeBytes - sizeBytes % blockBytes;
   }
 
   private PoolOptions options() throws StorageException {

@@ -47,7 +47,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport monitor(StorageAddress address) throws StorageSystemException, IOException {
     var path = address.path();
-    return ChangeRunner.one(
+    return ChangeRunner.runOne(
         context,
         address.system(),
         names ->
@@ -60,7 +60,7 @@ public record VolumeGroupService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport createThinPool(StorageAddress group, NewThinPool pool)
+  public ChangeReport createThinPool(StorageAddress group, ThinPoolSpec pool)
       throws StorageSystemException, IOException {
     return onGroup(
         group,
@@ -82,7 +82,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport repairThinPool(StorageAddress pool) throws StorageSystemException, IOException {
-    return ChangeRunner.one(
+    return ChangeRunner.runOne(
         context,
         pool.system(),
         names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
@@ -90,7 +90,7 @@ public record VolumeGroupService(ServiceContext context) {
 
   private ChangeReport onGroup(StorageAddress group, Function<String, Change> ofUuid)
       throws StorageSystemException, IOException {
-    return ChangeRunner.one(
+    return ChangeRunner.runOne(
         context,
         group.system(),
         names ->

@@ -5,11 +5,11 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigurationSource;
+import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.StorageSystemException;
@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
 /// The configuration of the agent in this process.
 record AgentConfigurationStore(ManagedSystems managed, String actor) implements ConfigurationStore {
 
-  private static final int PATIENCE_SECONDS = 60;
+  private static final int RELOAD_TIMEOUT_SECONDS = 60;
 
   @Override
   public Optional<Path> path() {
@@ -38,15 +38,15 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public List<SourceText> sources() throws IOException {
+  public List<ConfigFileText> sources() throws IOException {
     return managed.files().read();
   }
 
   @Override
-  public Configuration parse(List<SourceText> sources) throws StorageException {
+  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
-      case ReadResult.Valid(var configuration) -> configuration;
-      case ReadResult.Refused(var mistakes) -> throw refused(mistakes);
+      case ConfigParseResult.Valid(var configuration) -> configuration;
+      case ConfigParseResult.Invalid(var errors) -> throw invalid(errors);
     };
   }
 
@@ -68,20 +68,20 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public void checkWritable(List<SourceText> sources) throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
     managed.files().checkReplaceable(sources);
   }
 
   @Override
-  public Version replace(List<SourceText> before, List<SourceText> sources, String reason)
+  public Version replace(List<ConfigFileText> before, List<ConfigFileText> sources, String reason)
       throws IOException {
     parse(sources);
     managed.files().replace(sources);
     return switch (reload(actor, reason)) {
-      case ConfigurationSource.Change.Applied(var version, _) -> version;
-      case ConfigurationSource.Change.Refused(var mistakes) -> {
+      case ConfigurationLoader.ReloadResult.Applied(var version, _) -> version;
+      case ConfigurationLoader.ReloadResult.Refused(var errors) -> {
         managed.files().replace(before);
-        throw refused(mistakes);
+        throw invalid(errors);
       }
     };
   }
@@ -97,17 +97,17 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
     return managed;
   }
 
-  private static StorageException refused(List<Mistake> mistakes) {
+  private static StorageException invalid(List<ConfigError> errors) {
     return new StorageException.InvalidArgument(
-        mistakes.size() == 1
-            ? "invalid configuration: %s".formatted(mistakes.getFirst())
+        errors.size() == 1
+            ? "invalid configuration: %s".formatted(errors.getFirst())
             : "the configuration has %d errors; the first is %s"
-                .formatted(mistakes.size(), mistakes.getFirst()));
+                .formatted(errors.size(), errors.getFirst()));
   }
 
-  private ConfigurationSource.Change reload(String author, String comment) throws IOException {
+  private ConfigurationLoader.ReloadResult reload(String author, String comment) throws IOException {
     try {
-      return managed.agent().reload(author, comment).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return managed.agent().reload(author, comment).get(RELOAD_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");

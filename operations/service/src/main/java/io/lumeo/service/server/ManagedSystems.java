@@ -2,7 +2,7 @@ package io.lumeo.service.server;
 
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /// Access to this process's agent: its systems, observations and configuration.
 ///
 /// @param files of the configuration
-public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDirectory files) {
+public record ManagedSystems(EmbeddedAgent agent, AgentMonitoring watch, ConfigurationDirectory files) {
 
   AgentState state() {
     return agent.state();
@@ -32,14 +32,14 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDire
   }
 
   /// All configured systems, in the order of the file.
-  public List<Member> members() {
-    var looks =
-        watch.looks().stream().collect(Collectors.toMap(look -> look.host().name(), look -> look));
+  public List<RegisteredSystem> members() {
+    var polls =
+        watch.lastPolls().stream().collect(Collectors.toMap(poll -> poll.host().name(), poll -> poll));
     return configuration().hosts().stream()
         .map(host ->
-            new Member(
+            new RegisteredSystem(
                 host,
-                Optional.ofNullable(looks.get(host.name())),
+                Optional.ofNullable(polls.get(host.name())),
                 () -> agent.setup(host),
                 true,
                 () -> agent.requestPoll(host.name()),
@@ -50,15 +50,15 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDire
   /// The system with this name, or all systems.
   ///
   /// @throws StorageException.NotFound if it does not exist
-  public List<Member> members(Optional<String> name) throws StorageException {
+  public List<RegisteredSystem> members(Optional<String> name) throws StorageException {
     return name.isEmpty() ? members() : List.of(member(name.get()));
   }
 
   /// The system with this name.
   ///
   /// @throws StorageException if it does not exist
-  public Member member(String name) throws StorageException {
-    return Member.named(name, members());
+  public RegisteredSystem member(String name) throws StorageException {
+    return RegisteredSystem.named(name, members());
   }
 
   /// The inventories of all systems ever seen.

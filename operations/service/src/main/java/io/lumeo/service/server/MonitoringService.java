@@ -1,22 +1,22 @@
 package io.lumeo.service.server;
 
 import io.lumeo.agent.forecast.ForecastView;
-import io.lumeo.agent.watch.MadeReport;
+import io.lumeo.agent.watch.GeneratedReport;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertFix;
-import io.lumeo.alerts.KnownAlert;
+import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
-import io.lumeo.audit.Verification;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.forecasts.Bucket;
-import io.lumeo.forecasts.Forecast;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Resolution;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SampleAggregate;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.SampleResolution;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.OperationResult;
@@ -39,17 +39,17 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public record MonitoringService(ManagedSystems managed) {
 
-  private static final int MOST_MATCHERS = 20;
+  private static final int MAX_MATCHERS = 20;
 
-  private static final int LONGEST_MATCHER = 500;
+  private static final int MAX_MATCHER_LENGTH = 500;
 
-  private static final int POINTS_AHEAD = 24;
+  private static final int FORECAST_POINTS = 24;
 
   /// A time series of one measure.
   ///
   /// @param points pairs of epoch seconds and value
   /// @param forecast tuples of epoch seconds and the 10th, 50th and 90th percentiles
-  public record Series(
+  public record TimeSeriesView(
       String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
 
   /// A request to silence one alert, or all that match.
@@ -62,10 +62,10 @@ public record MonitoringService(ManagedSystems managed) {
   /// The result of a remedy.
   ///
   /// @param change null if the remedy runs a policy
-  public record Remedied(@Nullable ChangeReport change, List<OperationResult> runs) {}
+  public record AppliedRemedy(@Nullable ChangeReport change, List<OperationResult> runs) {}
 
   /// The most severe first.
-  public List<KnownAlert> alerts() {
+  public List<AlertDetails> alerts() {
     return managed.watch().alerts();
   }
 
@@ -79,7 +79,7 @@ public record MonitoringService(ManagedSystems managed) {
   /// @throws StorageException if it does not exist
   public Alert alert(String id) throws StorageException {
     return managed.watch().alerts().stream()
-        .map(KnownAlert::alert)
+        .map(AlertDetails::alert)
         .filter(any -> any.fingerprint().equals(id))
         .findFirst()
         .orElseThrow(() -> new StorageException.NotFound("alert '%s' does not exist".formatted(id)));
@@ -88,7 +88,7 @@ public record MonitoringService(ManagedSystems managed) {
   /// Applies a remedy of an alert.
   ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
-  public Remedied applyRemedy(ServerContext context, Alert alert, String id)
+  public AppliedRemedy applyRemedy(ServerServiceContext context, Alert alert, String id)
       throws StorageSystemException, IOException, InterruptedException {
     var remedy =
         AlertFix.of(alert, commandOptions()).stream()
@@ -100,15 +100,15 @@ public record MonitoringService(ManagedSystems managed) {
                         .formatted(alert.fingerprint(), id)));
     var change = remedy.change();
     if (change == null) {
-      var runs = new PolicyRunService(context.on(Optional.of(alert.system())));
-      return new Remedied(null, runs.run(Objects.requireNonNull(remedy.policy())).results());
+      var runs = new PolicyRunService(context.withHost(Optional.of(alert.system())));
+      return new AppliedRemedy(null, runs.run(Objects.requireNonNull(remedy.policy())).results());
     }
     try {
-      var report = ChangeRunner.one(context, alert.system(), _ -> change);
+      var report = ChangeRunner.runOne(context, alert.system(), _ -> change);
       if (!context.dryRun()) {
         managed.watch().checkAgain(alert);
       }
-      return new Remedied(report, List.of());
+      return new AppliedRemedy(report, List.of());
     } catch (StorageSystemException.InvalidArgument stale) {
       // The caller gave no value, so the pool has changed since the server chose one.
       throw new StorageSystemException.StalePlan(stale.getMessage() + "; reload the alert");
@@ -161,31 +161,31 @@ public record MonitoringService(ManagedSystems managed) {
   public List<ForecastView> forecasts(List<Inventory> inventories) {
     return inventories.stream()
         .flatMap(inventory ->
-            managed.watch().fillings(inventory.system()).stream()
-                .map(filling ->
+            managed.watch().usageForecasts(inventory.system()).stream()
+                .map(forecast ->
                     ForecastView.of(
                         inventory.system(),
-                        inventory.nameOf(filling.uuid()).orElse(filling.uuid()),
-                        filling)))
+                        inventory.nameOf(forecast.uuid()).orElse(forecast.uuid()),
+                        forecast)))
         .toList();
   }
 
   /// At most `points` samples of a pool or volume, and its forecast for half that period.
   ///
   /// @throws IOException if the samples cannot be read
-  public Series series(
-      String system, String uuid, Measure measure, Instant from, Instant to, int points)
+  public TimeSeriesView series(
+      String system, String uuid, SeriesMetric measure, Instant from, Instant to, int points)
       throws IOException {
     var key = new SeriesKey(system, uuid, measure);
     var now = managed.now();
     var history =
-        Samples.openToRead(managed.state().database())
-            .history(key, from, to, Resolution.fitting(from, now));
-    return new Series(
+        TimeSeriesStore.openReadOnly(managed.state().database())
+            .history(key, from, to, SampleResolution.forRange(from, now));
+    return new TimeSeriesView(
         JsonRecordMapper.enumName(measure),
         JsonRecordMapper.enumName(measure.unit()),
-        thinned(history, points),
-        ahead(key, now.plus(Duration.between(from, to).dividedBy(2))));
+        downsample(history, points),
+        forecastPoints(key, now.plus(Duration.between(from, to).dividedBy(2))));
   }
 
   /// Searches the audit log.
@@ -198,12 +198,12 @@ public record MonitoringService(ManagedSystems managed) {
   /// Verifies the audit log's hash chain.
   ///
   /// @throws IOException if the log cannot be read
-  public Verification verifyAudit() throws IOException {
+  public AuditChainStatus verifyAudit() throws IOException {
     return managed.state().audit().verify();
   }
 
   /// The stored reports, the latest first.
-  public List<MadeReport> reports() {
+  public List<GeneratedReport> reports() {
     return managed.watch().reports();
   }
 
@@ -211,8 +211,8 @@ public record MonitoringService(ManagedSystems managed) {
   ///
   /// @param name of a configured report; empty for everything
   /// @throws IOException if the report cannot be written
-  public MadeReport createReport(Optional<String> name, Duration period) throws IOException {
-    return managed.watch().makeReport(name, period, managed.now());
+  public GeneratedReport createReport(Optional<String> name, Duration period) throws IOException {
+    return managed.watch().generateReport(name, period, managed.now());
   }
 
   private List<LabelMatcher> matchers(SilenceRequest wanted) throws StorageException {
@@ -223,11 +223,11 @@ public record MonitoringService(ManagedSystems managed) {
     if (wanted.alert() != null) {
       return matchers(wanted.alert());
     }
-    if (wanted.matchers().size() > MOST_MATCHERS
-        || wanted.matchers().stream().anyMatch(text -> text.length() > LONGEST_MATCHER)) {
+    if (wanted.matchers().size() > MAX_MATCHERS
+        || wanted.matchers().stream().anyMatch(text -> text.length() > MAX_MATCHER_LENGTH)) {
       throw new StorageException.InvalidArgument(
           "a silence can have at most %d matchers of %d characters each; create several silences"
-              .formatted(MOST_MATCHERS, LONGEST_MATCHER));
+              .formatted(MAX_MATCHERS, MAX_MATCHER_LENGTH));
     }
     var matchers = new ArrayList<LabelMatcher>();
     for (var text : wanted.matchers()) {
@@ -254,7 +254,7 @@ public record MonitoringService(ManagedSystems managed) {
   ///
   /// @throws StorageException if the system or object does not exist
   public String uuidOf(String system, String object) throws StorageException {
-    var inventory = managed.member(system).seen();
+    var inventory = managed.member(system).requireInventory();
     for (var pool : inventory.pools()) {
       if (object.equals(pool.uuid()) || object.equals(inventory.nameOf(pool))) {
         return pool.uuid();
@@ -272,7 +272,7 @@ public record MonitoringService(ManagedSystems managed) {
   }
 
   /// Reduces the history to at most `count` points, keeping the last sample of each interval.
-  private static List<List<Double>> thinned(List<Bucket> history, int count) {
+  private static List<List<Double>> downsample(List<SampleAggregate> history, int count) {
     var step = Math.max(1, Math.ceilDiv(history.size(), count));
     var points = new ArrayList<List<Double>>();
     for (var i = history.size() - 1; i >= 0; i -= step) {
@@ -282,16 +282,16 @@ public record MonitoringService(ManagedSystems managed) {
     return points.reversed();
   }
 
-  private List<List<Double>> ahead(SeriesKey key, Instant until) {
+  private List<List<Double>> forecastPoints(SeriesKey key, Instant until) {
     var outlook = managed.watch().outlooks().get(key.system());
     if (outlook == null
-        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof Forecast forecast)
+        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof SeriesForecast forecast)
         || !forecast.from().isBefore(until)) {
       return List.of();
     }
-    var step = Duration.between(forecast.from(), until).dividedBy(POINTS_AHEAD);
+    var step = Duration.between(forecast.from(), until).dividedBy(FORECAST_POINTS);
     var points = new ArrayList<List<Double>>();
-    for (var i = 0; i <= POINTS_AHEAD; i++) {
+    for (var i = 0; i <= FORECAST_POINTS; i++) {
       var at = forecast.from().plus(step.multipliedBy(i));
       var band = forecast.at(at);
       points.add(List.of((double) at.getEpochSecond(), band.low(), band.likely(), band.high()));

@@ -1,12 +1,12 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.Installation;
+import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.Activity;
-import io.lumeo.service.client.DriverBodies.Details;
-import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
-import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
+import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
+import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.service.client.InventoryPage;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -20,19 +20,19 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/// The server side of `RemoteSystem`: the driver of the served pool, for other processes. It
+/// The server side of `RemotePoolSystem`: the driver of the served pool, for other processes. It
 /// applies only plans that it has made itself. Thread-safe.
 public final class RemoteDriverService {
 
   /// Older plans are evicted and must be recreated.
-  private static final int MOST_KEPT = 512;
+  private static final int MAX_CACHED_PLANS = 512;
 
-  private final ServedSystems systems;
+  private final SystemRegistry systems;
 
   /// By id, oldest first. Guarded by itself.
   private final LinkedHashMap<String, Plan> plans = new LinkedHashMap<>();
 
-  public RemoteDriverService(ServedSystems systems) {
+  public RemoteDriverService(SystemRegistry systems) {
     this.systems = systems;
   }
 
@@ -40,8 +40,8 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public Details details(String name, String uuid) throws StorageSystemException, IOException {
-    return new Details(system(name).details(uuid));
+  public DriverDetails details(String name, String uuid) throws StorageSystemException, IOException {
+    return new DriverDetails(system(name).details(uuid));
   }
 
   /// The unmodified extents of a snapshot.
@@ -85,7 +85,7 @@ public final class RemoteDriverService {
     var plan = system(name).planFromCachedState(change);
     synchronized (plans) {
       plans.put(plan.id(), plan);
-      if (plans.size() > MOST_KEPT) {
+      if (plans.size() > MAX_CACHED_PLANS) {
         plans.pollFirstEntry();
       }
     }
@@ -96,9 +96,9 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if the plan is unknown or stale, or fails
   /// @throws IOException if the audit log cannot be written
-  public PlanOutcome apply(ServerContext context, String name, String id, Optional<String> verb)
+  public PlanOutcome apply(ServerServiceContext context, String name, String id, Optional<String> verb)
       throws StorageSystemException, IOException {
-    var plan = kept(id);
+    var plan = cachedPlan(id);
     var planned =
         new ForwardingStorageSystem(system(name)) {
           @Override
@@ -109,15 +109,15 @@ public final class RemoteDriverService {
     var request =
         new ChangeRequest(planned, context.author(), _ -> plan.change())
             .confirmedBy(_ -> {
-              context.requester().applying(plan.id());
-              context.requester().audited(true);
+              context.requester().onApply(plan.id());
+              context.requester().setAudited(true);
               return true;
             });
     verb.ifPresent(request::recordedAs);
-    try (var progress = context.progress(Activity.STEPS)) {
+    try (var progress = context.progress(ProgressKind.STEPS)) {
       return systems.changes().change(request.reportingTo(progress)).outcome().orElseThrow();
     } finally {
-      context.changed(planned.name());
+      context.refresh(planned.name());
     }
   }
 
@@ -125,25 +125,25 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if a step fails
   /// @throws IOException if the audit log cannot be written
-  public PlanOutcome settle(ServerContext context, String name, String id, boolean finish)
+  public PlanOutcome recover(ServerServiceContext context, String name, String id, boolean finish)
       throws StorageSystemException, IOException {
     var system = system(name);
 
-    var half = system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
-    if (half.isEmpty()) {
+    var unfinished = system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+    if (unfinished.isEmpty()) {
       return PlanOutcome.alreadyFinished(id);
     }
-    context.requester().audited(true);
-    try (var progress = context.progress(Activity.STEPS)) {
+    context.requester().setAudited(true);
+    try (var progress = context.progress(ProgressKind.STEPS)) {
       return finish
-          ? systems.changes().finish(system, context.author(), half.get(), progress)
-          : systems.changes().undo(system, context.author(), half.get(), progress);
+          ? systems.changes().finish(system, context.author(), unfinished.get(), progress)
+          : systems.changes().undo(system, context.author(), unfinished.get(), progress);
     } finally {
-      context.changed(system.name());
+      context.refresh(system.name());
     }
   }
 
-  private Plan kept(String id) throws StorageSystemException {
+  private Plan cachedPlan(String id) throws StorageSystemException {
     synchronized (plans) {
       var plan = plans.get(id);
       if (plan == null) {
@@ -157,6 +157,6 @@ public final class RemoteDriverService {
 
   /// The client has an installation of its own, so it gets the system without this one's.
   private StorageSystem system(String name) throws IOException {
-    return Installation.without(systems.served(name).setup().system());
+    return InstallationId.unscoped(systems.served(name).setup().system());
   }
 }

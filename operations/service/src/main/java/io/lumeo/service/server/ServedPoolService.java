@@ -6,13 +6,13 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.pools.PoolStatusLineView;
-import io.lumeo.service.client.DriverBodies;
+import io.lumeo.service.client.RemoteDriverMessages;
 import java.io.IOException;
 import java.util.List;
 
 /// The details and exports of the pool that this process serves. Any other system is not found.
 /// Thread-safe.
-public record ServedPoolService(ServedSystems systems, PoolHandle volumes) {
+public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
 
   /// Returns the pool's details without taking an inventory, since clients poll it every second.
   ///
@@ -21,7 +21,7 @@ public record ServedPoolService(ServedSystems systems, PoolHandle volumes) {
     systems.served(system);
     var pool = volumes.pool();
 
-    if (!List.of(pool.name(), pool.uuid(), DriverBodies.OWN).contains(name)) {
+    if (!List.of(pool.name(), pool.uuid(), RemoteDriverMessages.OWN).contains(name)) {
       throw new StorageException.NotFound(
           "pool '%s' does not exist; the served pool is '%s'".formatted(name, pool.name()));
     }

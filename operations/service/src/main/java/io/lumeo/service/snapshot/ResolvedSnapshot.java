@@ -1,13 +1,13 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.Workspace;
-import io.lumeo.service.change.Guards;
+import io.lumeo.service.StateSession;
+import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -24,7 +24,7 @@ import java.util.Optional;
 /// @param configuration empty if none covers the system
 /// @param name in results
 public record ResolvedSnapshot(
-    HostSetup host,
+    ManagedHost host,
     Optional<Configuration> configuration,
     VolumeNameResolver names,
     Volume snapshot,
@@ -36,7 +36,7 @@ public record ResolvedSnapshot(
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref)
       throws StorageSystemException, IOException {
     var system = context.open(ref.system());
-    var names = system.naming().apply(system.host().system().inventory());
+    var names = system.resolverFactory().apply(system.host().system().inventory());
     var found = IncompleteCopyValidator.check(ref.resolve(names));
     if (found.tags().contains(VolumeTags.DIVERGED)) {
       context.warn(
@@ -59,8 +59,8 @@ public record ResolvedSnapshot(
     return OperationResult.done(system(), name, message);
   }
 
-  public OperationResult would(String message) {
-    return OperationResult.would(system(), name, message);
+  public OperationResult dryRun(String message) {
+    return OperationResult.dryRun(system(), name, message);
   }
 
   public SnapshotReport report(OperationResult result) {
@@ -72,9 +72,9 @@ public record ResolvedSnapshot(
   }
 
   /// The audited operations of its system, in the caller's name.
-  SnapshotOperations operations(ServiceContext context, Workspace workspace) throws IOException {
+  SnapshotOperations operations(ServiceContext context, StateSession workspace) throws IOException {
     var author = context.author();
-    var changes = workspace.changes().guardedBy(Guards.of(context, host, configuration));
+    var changes = workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 }

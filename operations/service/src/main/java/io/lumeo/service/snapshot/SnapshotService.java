@@ -30,17 +30,17 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport create(String system, List<NewSnapshot> wanted)
+  public ChangeReport create(String system, List<SnapshotSpec> wanted)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         system,
         names -> {
-          var seen = names.inventory();
+          var inventory = names.inventory();
           var all = new ArrayList<Change.CreateSnapshot>();
           for (var one : wanted) {
             var origin = names.volumeOrSnapshot(one.origin());
-            var name = one.name() == null ? seen.snapshotName(origin, seen.takenAt()) : one.name();
+            var name = one.name() == null ? inventory.snapshotName(origin, inventory.takenAt()) : one.name();
             all.add(
                 new Change.CreateSnapshot(
                     origin.uuid(),
@@ -53,7 +53,7 @@ public record SnapshotService(ServiceContext context) {
           var taken =
               all.stream().map(Change.CreateSnapshot::name).collect(Collectors.joining("', '"));
           return ChangeSet.of(all.size() == 1 ? all.getFirst() : new Change.CreateSnapshots(all))
-              .saying("snapshot '%s' taken".formatted(taken));
+              .withSummary("snapshot '%s' taken".formatted(taken));
         });
   }
 
@@ -61,7 +61,7 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport rollBack(Rollback wanted) throws StorageSystemException, IOException {
+  public ChangeReport rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
 
@@ -71,7 +71,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport extendStore(StorageAddress address, SizeChange size)
       throws StorageSystemException, IOException {
-    return ChangeRunner.one(
+    return ChangeRunner.runOne(
         context,
         address.system(),
         names -> {
@@ -149,13 +149,13 @@ public record SnapshotService(ServiceContext context) {
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
-      return found.report(found.would("verify it without making permanent changes"));
+      return found.report(found.dryRun("verify it without making permanent changes"));
     }
-    context.requester().audited(true);
+    context.requester().setAudited(true);
     try (var workspace = context.workspace(found.configuration());
-        var stop = InspectionStop.arm(context.requester())) {
+        var stop = InspectionCanceler.arm(context.requester())) {
       return found.report(
-          new VerificationRun(workspace.on(found.host()), stop)
+          new VerificationRun(workspace.runContext(found.host()), stop)
               .verify(
                   context.author().actor(),
                   found.snapshot().uuid(),
@@ -163,18 +163,18 @@ public record SnapshotService(ServiceContext context) {
                   sentinels,
                   manifest));
     } finally {
-      context.changed(found.host().name());
+      context.refresh(found.host().name());
     }
   }
 
-  private ChangeSet rollback(VolumeNameResolver names, Rollback wanted)
+  private ChangeSet rollback(VolumeNameResolver names, RollbackSpec wanted)
       throws StorageSystemException, IOException {
     var ref = VolumeLookup.snapshot(wanted.snapshot());
     var snapshot =
         wanted.volume() == null
             ? ref.resolve(names)
             : names.snapshotOf(names.volume(wanted.volume()), wanted.snapshot().path());
-    ref.requireShown(names, snapshot, context.requester().prompts());
+    ref.requireExactNameOrPrompt(names, snapshot, context.requester().prompts());
     var volume = wanted.volume() == null ? names.origin(snapshot) : names.volume(wanted.volume());
     if (!volume.uuid().equals(snapshot.origin())) {
       context.requester().requireAccess(wanted.snapshot());
@@ -185,13 +185,13 @@ public record SnapshotService(ServiceContext context) {
     var summary = "'%s' rolled back to '%s'".formatted(volume.name(), snapshot.name());
     String safety = null;
     if (wanted.safety()) {
-      var seen = names.inventory();
+      var inventory = names.inventory();
       safety =
-          Objects.requireNonNullElse(wanted.safetyName(), seen.safetySnapshotName(volume, seen.takenAt()));
+          Objects.requireNonNullElse(wanted.safetyName(), inventory.safetySnapshotName(volume, inventory.takenAt()));
       summary += "; its previous content is saved in snapshot '%s'".formatted(safety);
     }
     return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
-        .saying(summary);
+        .withSummary(summary);
   }
 
   /// A UUID also finds a snapshot in the trash, which may be the base of a copy.
@@ -203,7 +203,7 @@ public record SnapshotService(ServiceContext context) {
 
   private SnapshotReport changeHold(ResolvedSnapshot found, String holder, boolean hold)
       throws IOException {
-    context.requester().audited(true);
+    context.requester().setAudited(true);
     try (var workspace = context.workspace(found.configuration())) {
       var operations = found.operations(context, workspace);
       return found.report(
@@ -211,7 +211,7 @@ public record SnapshotService(ServiceContext context) {
               ? operations.hold(found.host(), found.snapshot(), holder)
               : operations.release(found.host(), found.snapshot(), holder));
     } finally {
-      context.changed(found.host().name());
+      context.refresh(found.host().name());
     }
   }
 

@@ -43,7 +43,7 @@ public record TrashService(ServiceContext context) {
           var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " moved to the trash");
           for (var volume : volumes) {
             changes =
-                changes.hinting(
+                changes.withHints(
                     hint(RemedyAction.RESTORE_FROM_TRASH, "to restore it:         ", names, volume),
                     hint(RemedyAction.PURGE_FROM_TRASH, "to free its space now: ", names, volume));
           }
@@ -75,7 +75,7 @@ public record TrashService(ServiceContext context) {
         names -> {
           var volume = names.trashed(address.path());
           return ChangeSet.of(new Change.RestoreFromTrash(volume.uuid()))
-              .saying("'%s' restored".formatted(formerName(volume)));
+              .withSummary("'%s' restored".formatted(formerName(volume)));
         });
   }
 
@@ -88,7 +88,7 @@ public record TrashService(ServiceContext context) {
     return ChangeRunner.run(
         context,
         address.system(),
-        names -> purging(names.inventory(), List.of(names.trashed(address.path())), early));
+        names -> purgeChanges(names.inventory(), List.of(names.trashed(address.path())), early));
   }
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
@@ -98,10 +98,10 @@ public record TrashService(ServiceContext context) {
   public ChangeReport purgeAll(String system) throws StorageSystemException, IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();
-    var loss = "everything in the trash will be permanently deleted: " + listed(trash);
+    var loss = "everything in the trash will be permanently deleted: " + formatNames(trash);
     return trash.isEmpty()
         ? new ChangeReport(List.of())
-        : ChangeRunner.run(context, system, _ -> purging(inventory, trash, true).losing(loss));
+        : ChangeRunner.run(context, system, _ -> purgeChanges(inventory, trash, true).withLoss(loss));
   }
 
   private static String systemOf(List<VolumeLookup> refs) throws StorageException {
@@ -121,7 +121,7 @@ public record TrashService(ServiceContext context) {
     var volumes = new LinkedHashSet<Volume>();
     for (var ref : refs) {
       var volume = resolve(names, ref);
-      ref.requireShown(names, volume, prompts);
+      ref.requireExactNameOrPrompt(names, volume, prompts);
       volumes.add(volume);
     }
     return volumes;
@@ -147,7 +147,7 @@ public record TrashService(ServiceContext context) {
   private static ChangeSet each(
       Set<Volume> volumes, Function<String, Change> ofUuid, String result) {
     return ChangeSet.of(volumes.stream().map(Volume::uuid).map(ofUuid).toList())
-        .saying(
+        .withSummary(
             volumes.stream()
                 .map(volume -> VolumeService.describe(volume) + result)
                 .collect(Collectors.joining(", ")));
@@ -166,7 +166,7 @@ public record TrashService(ServiceContext context) {
         .withInstruction(label + Remedy.COMMAND);
   }
 
-  private static ChangeSet purging(Inventory inventory, List<Volume> volumes, boolean early) {
+  private static ChangeSet purgeChanges(Inventory inventory, List<Volume> volumes, boolean early) {
     var changes = new ArrayList<Change>();
     for (var volume : volumes) {
       boolean isEarly =
@@ -177,10 +177,10 @@ public record TrashService(ServiceContext context) {
       changes.add(
           isEarly ? new Change.Delete(volume.uuid(), true) : new Change.Purge(volume.uuid()));
     }
-    return ChangeSet.of(changes).saying(listed(volumes) + " purged");
+    return ChangeSet.of(changes).withSummary(formatNames(volumes) + " purged");
   }
 
-  private static String listed(List<Volume> volumes) {
+  private static String formatNames(List<Volume> volumes) {
     return volumes.stream()
         .map(TrashService::formerName)
         .collect(Collectors.joining("', '", "'", "'"));

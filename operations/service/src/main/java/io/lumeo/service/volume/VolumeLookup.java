@@ -54,10 +54,10 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
   /// is. Snapshots are often named after dates, and a repeated script must not hit a different one.
   ///
   /// @throws StorageSystemException if it was selected by time and there is no prompt
-  public void requireShown(VolumeNameResolver names, Volume found, boolean asks) throws StorageSystemException {
+  public void requireExactNameOrPrompt(VolumeNameResolver names, Volume found, boolean prompts) throws StorageSystemException {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
-    if (!asks && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
+    if (!prompts && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
       throw new StorageSystemException.NotFound(
           ("snapshot %s does not exist, and selecting by time requires a confirmation"
               + " prompt; did you mean %s?")

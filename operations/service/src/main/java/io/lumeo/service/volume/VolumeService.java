@@ -30,7 +30,7 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport create(NewVolume wanted) throws StorageSystemException, IOException {
+  public ChangeReport create(VolumeSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         wanted.pool().system(),
@@ -47,7 +47,7 @@ public record VolumeService(ServiceContext context) {
                   wanted.externalOrigin(),
                   wanted.options());
           return ChangeSet.of(change)
-              .saying(
+              .withSummary(
                   "volume '%s' of %s created"
                       .formatted(wanted.name(), HumanFormat.flooredBytes(wanted.sizeBytes())));
         });
@@ -57,7 +57,7 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport createClone(NewClone wanted) throws StorageSystemException, IOException {
+  public ChangeReport createClone(CloneSpec wanted) throws StorageSystemException, IOException {
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
@@ -75,7 +75,7 @@ public record VolumeService(ServiceContext context) {
                   wanted.quotaBytes(),
                   wanted.options());
           return ChangeSet.of(change)
-              .saying("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
+              .withSummary("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
         });
   }
 
@@ -87,9 +87,9 @@ public record VolumeService(ServiceContext context) {
     return change(
         ref,
         (names, volume) -> {
-          ref.requireShown(names, volume, false);
+          ref.requireExactNameOrPrompt(names, volume, false);
           return ChangeSet.of(new Change.Rename(volume.uuid(), newName))
-              .saying("%s renamed to '%s'".formatted(describe(volume), newName));
+              .withSummary("%s renamed to '%s'".formatted(describe(volume), newName));
         });
   }
 
@@ -100,7 +100,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
       throws StorageSystemException, IOException {
-    return change(ref, (_, volume) -> setting(volume, tags, quotaBytes));
+    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
@@ -108,8 +108,8 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport resize(VolumeLookup ref, Resize wanted) throws StorageSystemException, IOException {
-    return change(ref, (_, volume) -> resizing(ref, IncompleteCopyValidator.check(volume), wanted));
+  public ChangeReport resize(VolumeLookup ref, ResizeSpec wanted) throws StorageSystemException, IOException {
+    return change(ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
@@ -163,11 +163,11 @@ public record VolumeService(ServiceContext context) {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
 
-  private interface Builder {
+  private interface ChangeSetBuilder {
     ChangeSet build(VolumeNameResolver names, Volume volume) throws StorageSystemException, IOException;
   }
 
-  private ChangeReport change(VolumeLookup ref, Builder builder)
+  private ChangeReport change(VolumeLookup ref, ChangeSetBuilder builder)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context, ref.system(), names -> builder.build(names, ref.resolve(names)));
@@ -179,7 +179,7 @@ public record VolumeService(ServiceContext context) {
         ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
   }
 
-  private static ChangeSet setting(
+  private static ChangeSet propertyChanges(
       Volume volume, @Nullable TagEdit tags, @Nullable Long quotaBytes) {
     var changes = new ArrayList<Change>();
     long limit = Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L);
@@ -196,11 +196,11 @@ public record VolumeService(ServiceContext context) {
     }
     var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
     return ChangeSet.of(changes)
-        .saying(
+        .withSummary(
             "volume '%s' has %s and %s".formatted(volume.name(), VolumeTags.describe(after), quota));
   }
 
-  private static ChangeSet resizing(VolumeLookup ref, Volume volume, Resize wanted)
+  private static ChangeSet resizeChanges(VolumeLookup ref, Volume volume, ResizeSpec wanted)
       throws StorageException {
     var uuid = volume.uuid();
     if (wanted.size() == null) {
@@ -210,9 +210,9 @@ public record VolumeService(ServiceContext context) {
     var later = volume.open() ? "; connected clients see the new size after reopening it" : "";
     var summary =
         "volume '%s' resized to %s%s".formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
-    if (wanted.direction() == Resize.Direction.SHRINK
-        || (wanted.direction() == Resize.Direction.EITHER && bytes < volume.sizeBytes())) {
-      return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).saying(summary);
+    if (wanted.direction() == ResizeSpec.Direction.SHRINK
+        || (wanted.direction() == ResizeSpec.Direction.EITHER && bytes < volume.sizeBytes())) {
+      return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).withSummary(summary);
     }
     if (ref.kind() == VolumeLookup.Kind.SNAPSHOT && volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
       return ChangeSet.of(new Change.ExtendSnapshotStore(uuid, bytes));
@@ -227,11 +227,11 @@ public record VolumeService(ServiceContext context) {
         grow == null
             ? FileSystemResize.GROW_IF_DETECTED
             : grow ? FileSystemResize.GROW : FileSystemResize.LEAVE;
-    var changes = ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).saying(summary);
+    var changes = ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).withSummary(summary);
     var data = volume.data();
     boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;
     return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem
-        ? changes.hinting(
+        ? changes.withHints(
             Remedy.manual(
                 "any file system on the volume keeps its size; grow it with resize2fs or"
                     + " xfs_growfs"))

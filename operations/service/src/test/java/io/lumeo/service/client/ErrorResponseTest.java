@@ -36,19 +36,19 @@ class ErrorResponseTest {
 
   @ParameterizedTest
   @MethodSource("failures")
-  void aFailureIsTheSameAtTheOtherEnd(StorageSystemException failure, int status) {
+  void failuresSurviveARoundTrip(StorageSystemException failure, int status) {
     var problem = ErrorResponse.of(HttpProblemException.of(failure));
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());
-    assertThat(ServerClient.toFailure(problem).problem()).isEqualTo(failure.problem());
-    assertThat(ServerClient.toFailure(problem))
+    assertThat(PoolServerClient.toFailure(problem).problem()).isEqualTo(failure.problem());
+    assertThat(PoolServerClient.toFailure(problem))
         .hasSameClassAs(failure)
         .hasMessage(failure.getMessage());
   }
 
   @Test
-  void aFaultOfOursDoesNotShowItsInside() {
+  void internalErrorsHideTheirDetails() {
     var problem = ErrorResponse.of(new IllegalStateException("secret"));
 
     assertThat(problem.status()).isEqualTo(500);
@@ -58,7 +58,7 @@ class ErrorResponseTest {
   @Test
   void aCodeFromANewerServerIsStillAFailure() throws IOException {
     assertThat(
-            ServerClient.toFailure(
+            PoolServerClient.toFailure(
                 JsonRecordMapper.fromTree(
                     Map.of(
                         "type",

@@ -41,7 +41,7 @@ class InventoryPageTest {
   }
 
   @Test
-  void volumesComeBackAsTheyWere() throws Exception {
+  void volumesSurviveARoundTrip() throws Exception {
     var volumes = new ArrayList<>(ALL.volumes());
     volumes.addAll(
         List.of(
@@ -62,7 +62,7 @@ class InventoryPageTest {
     var open = JsonRecordMapper.with(numbered(3), "open", !numbered(3).open());
 
     assertThat(InventoryPage.of(ALL, List.of(numbered(1), open, numbered(2))).rows())
-        .extracting(InventoryPage.Row::template)
+        .extracting(InventoryPage.InventoryRow::template)
         .containsExactly(0, 1, 0);
   }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class PoolRowTest {
   @Test
-  void aVolumeIsCountedWhereItHasItsNameAndPromisedWhereItHasItsData() {
+  void provisionedSpaceCountsAgainstTheDataPool() {
     var names = new VolumeNameResolver(SampleDataPool.inventory());
 
     assertThat(names.inventory().pools())

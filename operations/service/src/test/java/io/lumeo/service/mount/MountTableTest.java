@@ -29,6 +29,6 @@ class MountTableTest {
 
   @Test
   void theKernelsOwnTableIsRead() throws Exception {
-    assertThat(MountTable.now().at("/")).isPresent();
+    assertThat(MountTable.read().at("/")).isPresent();
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.service.mount.NbdDevices.Connection;
+import io.lumeo.service.mount.NbdDevices.DeviceConnection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,35 +43,35 @@ class NbdDevicesTest {
   }
 
   @Test
-  void theFirstThatNobodyHasConnectedIsFree() throws Exception {
+  void findsTheFirstUnconnectedDevice() throws Exception {
     assertThat(devices.exist()).isTrue();
-    assertThat(devices.free()).isEqualTo("/dev/nbd0");
+    assertThat(devices.findFree()).isEqualTo("/dev/nbd0");
     connect("nbd0", 5);
-    assertThat(devices.free()).isEqualTo("/dev/nbd1");
+    assertThat(devices.findFree()).isEqualTo("/dev/nbd1");
     connect("nbd1", 6);
-    assertThatThrownBy(devices::free)
+    assertThatThrownBy(devices::findFree)
         .isInstanceOf(StorageException.Busy.class)
         .hasMessage("every /dev/nbd device is in use; disconnect one with 'nbd-client -d'");
   }
 
   @Test
-  void aConnectionIsKnownByItsProcessAndWhenThatBegan() throws Exception {
+  void identifiesAConnectionByPidAndStartTime() throws Exception {
     assertThat(devices.connection("/dev/nbd0")).isEmpty();
     connect("nbd0", 5);
-    assertThat(devices.connection("/dev/nbd0")).hasValue(new Connection(5, null));
+    assertThat(devices.connection("/dev/nbd0")).hasValue(new DeviceConnection(5, null));
     run(5, 1234);
-    assertThat(devices.connection("/dev/nbd0")).hasValue(new Connection(5, 1234L));
+    assertThat(devices.connection("/dev/nbd0")).hasValue(new DeviceConnection(5, 1234L));
   }
 
   @Test
-  void whoeverConnectedItAfterUsIsNotUs() {
-    var ours = new Connection(5, 1234L);
-    assertThat(ours.isStill(new Connection(5, 1234L))).isTrue();
-    assertThat(ours.isStill(new Connection(6, 1234L))).isFalse();
-    assertThat(ours.isStill(new Connection(5, 99_999L))).as("the number is used again").isFalse();
+  void aLaterConnectionDoesNotMatch() {
+    var ours = new DeviceConnection(5, 1234L);
+    assertThat(ours.matches(new DeviceConnection(5, 1234L))).isTrue();
+    assertThat(ours.matches(new DeviceConnection(6, 1234L))).isFalse();
+    assertThat(ours.matches(new DeviceConnection(5, 99_999L))).as("the number is used again").isFalse();
 
-    var leftToTheKernel = new Connection(5, null);
-    assertThat(leftToTheKernel.isStill(new Connection(5, 99_999L))).isTrue();
-    assertThat(leftToTheKernel.isStill(new Connection(6, null))).isFalse();
+    var leftToTheKernel = new DeviceConnection(5, null);
+    assertThat(leftToTheKernel.matches(new DeviceConnection(5, 99_999L))).isTrue();
+    assertThat(leftToTheKernel.matches(new DeviceConnection(6, null))).isFalse();
   }
 }

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PolicyServiceTest extends ServiceFixture {
-  private PolicyService.Edited add() throws StorageSystemException, IOException {
+  private PolicyService.PolicyEditResult add() throws StorageSystemException, IOException {
     var hourly = new PolicyChange(List.of(), "@hourly", null, null, 3, Map.of(), null);
     return new PolicyService(context).add(null, List.of(at("db")), hourly, "");
   }

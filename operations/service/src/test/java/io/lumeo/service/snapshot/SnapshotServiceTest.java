@@ -17,7 +17,7 @@ class SnapshotServiceTest extends ServiceFixture {
     isDryRun = true;
     var report =
         new SnapshotService(context)
-            .rollBack(new Rollback(at("db@monday"), null, null, true, "safe"));
+            .rollBack(new RollbackSpec(at("db@monday"), null, null, true, "safe"));
     var names = names("a");
     assertThat(report.results().getFirst().plan().change())
         .isEqualTo(
@@ -39,7 +39,7 @@ class SnapshotServiceTest extends ServiceFixture {
   @Test
   void aSnapshotIsRestoredAsANewVolume() throws Exception {
     snapshot("monday");
-    new RestoreService(context).toNewVolume(at("db@monday"), "restored");
+    new SnapshotRestoreService(context).toNewVolume(at("db@monday"), "restored");
     assertThat(names("a").volume("restored").sizeBytes()).isEqualTo(64 * MIB);
   }
 }

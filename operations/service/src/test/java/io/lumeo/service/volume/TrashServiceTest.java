@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.Declined;
+import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.ServiceFixture;
 import io.lumeo.storage.StorageSystemException;
 import java.util.List;
@@ -30,7 +30,7 @@ class TrashServiceTest extends ServiceFixture {
   void aDeclinedDeletionChangesNothing() throws Exception {
     declines = true;
     assertThatThrownBy(() -> new TrashService(context).delete(List.of(DB)))
-        .isInstanceOf(Declined.class);
+        .isInstanceOf(ConfirmationDeclinedException.class);
     assertThat(names("a").isVolumeOrSnapshot("db")).isTrue();
   }
 

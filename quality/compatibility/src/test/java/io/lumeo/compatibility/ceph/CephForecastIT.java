@@ -3,7 +3,7 @@ package io.lumeo.compatibility.ceph;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
@@ -12,22 +12,22 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.Redaction;
+import io.lumeo.audit.SecretRedactor;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.Secrets;
-import io.lumeo.configuration.syntax.SourceText;
-import io.lumeo.forecasts.FullDate;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.forecasts.ExhaustionForecast;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.reports.MarkdownReport;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.testing.Repository;
@@ -62,20 +62,20 @@ class CephForecastIT {
         reports: [{name: weekly, schedule: 0 7 * * 1}]
         """
             .formatted(state);
-    var read = new ConfigurationReader().read(List.of(new SourceText("lumeo.yaml", yaml)));
-    var configuration = ((ReadResult.Valid) read).configuration();
+    var read = new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", yaml)));
+    var configuration = ((ConfigParseResult.Valid) read).configuration();
     var host = Transcript.read(Repository.root().resolve(RECORDED)).replay();
     var system =
         CephDriver.openOnHost(
             host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
-    var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
-    var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
+    var setup = new ManagedHost(configuration.hosts().getFirst(), system, host);
+    var seen = new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
     var tenant = seen.inventory().pool("example/tenant").orElseThrow();
     var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
 
-    try (var database = Database.open(state.resolve("state.db"));
-        var audit = AuditLog.open(log, database, () -> NOW, new Random(1), Redaction.none())) {
+    try (var database = StateDatabase.open(state.resolve("state.db"));
+        var audit = AuditLog.open(log, database, () -> NOW, new Random(1), SecretRedactor.none())) {
       var time = TimeSource.system();
       var agent =
           new AgentState(
@@ -85,21 +85,21 @@ class CephForecastIT {
               new ChangeService(time),
               RunHistory.open(database),
               ProblemStore.open(database),
-              new Secrets(_ -> Optional.empty()),
+              new SecretReader(_ -> Optional.empty()),
               time,
               () -> configuration);
-      Watch.open(agent, "test").close(); // leaves the state of an agent that has run
-      grow(Samples.open(database), pool, tenant);
+      AgentMonitoring.open(agent, "test").close(); // leaves the state of an agent that has run
+      grow(TimeSeriesStore.open(database), pool, tenant);
       var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
 
       var dates = monitoring.forecast("big", NOW).orElseThrow().datesOf(pool.uuid());
-      assertThat(Duration.between(NOW, FullDate.first(dates).orElseThrow().when().likely()))
+      assertThat(Duration.between(NOW, ExhaustionForecast.first(dates).orElseThrow().when().likely()))
           .isBetween(Duration.ofDays(12), Duration.ofDays(16));
       var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
-      assertThat(MarkdownReport.of(report))
+      assertThat(MarkdownReport.render(report))
           .contains("example may be full", "example/tenant", "golden")
           .doesNotContain("tenant may be full");
-      assertThat(monitoring.fillings(monitoring.forecast("big", NOW).orElseThrow()))
+      assertThat(monitoring.usageForecasts(monitoring.forecast("big", NOW).orElseThrow()))
           .as("a namespace fills with its pool")
           .extracting(UsageForecast::uuid)
           .containsExactly(tenant.traits().dataPool());
@@ -107,14 +107,14 @@ class CephForecastIT {
   }
 
   /// In two weeks to half of its quota.
-  private static void grow(Samples samples, Pool pool, Pool namespace) {
-    var repeated = new SeriesKey("big", namespace.uuid(), Measure.DATA_USED);
-    var key = new SeriesKey("big", pool.uuid(), Measure.DATA_USED);
+  private static void grow(TimeSeriesStore samples, Pool pool, Pool namespace) {
+    var repeated = new SeriesKey("big", namespace.uuid(), SeriesMetric.DATA_USED);
+    var key = new SeriesKey("big", pool.uuid(), SeriesMetric.DATA_USED);
     double perHour = pool.data().sizeBytes() / 2.0 / HOURS;
     samples.addAll(
         IntStream.rangeClosed(0, HOURS)
             .mapToObj(hour ->
-                new Poll(
+                new MetricsPoll(
                     NOW.minus(Duration.ofHours(HOURS - hour)),
                     Map.of(key, hour * perHour, repeated, hour * perHour)))
             .toList());

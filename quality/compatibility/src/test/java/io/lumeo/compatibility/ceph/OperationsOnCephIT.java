@@ -11,7 +11,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.service.local.ServedVolumes;
+import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -127,7 +127,7 @@ class OperationsOnCephIT extends OperationsSuite {
           rig.options(),
           directory.resolve("state"),
           InstantSource.system(),
-          ServedVolumes.seenBy(LocalCommandRunner.direct(), false));
+          NbdVolumeInspector.create(LocalCommandRunner.direct(), false));
     }
 
     private void qemuIo(String spec, String command) {

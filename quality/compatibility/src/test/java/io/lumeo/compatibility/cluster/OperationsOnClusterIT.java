@@ -17,7 +17,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemory;
-import io.lumeo.tuning.Place;
+import io.lumeo.tuning.ScratchLocation;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -4,15 +4,15 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Durations.ONE_SECOND;
 
-import io.lumeo.agent.watch.Watch;
+import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.compatibility.FastTime;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.compatibility.ToldAlerts;
-import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Poll;
-import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.state.Database;
+import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ class AgentOnLvmIT {
     prepare();
     Files.writeString(directory.resolve("lumeo.yaml"), configuration());
     rememberTheLastDays();
-    shell = new HostShell(guest.rig, directory, new FastTime(SPEED), Watch.factory("test"));
+    shell = new HostShell(guest.rig, directory, new FastTime(SPEED), AgentMonitoring.factory("test"));
     shell.run("lumeo pool create --data-size 256MiB --dir " + elsewhere(), "another pool");
     agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
   }
@@ -174,15 +174,15 @@ class AgentOnLvmIT {
   /// Of the pool's last two days it is known that it filled by 30 MiB a day.
   private void rememberTheLastDays() throws IOException {
     var state = Files.createDirectories(directory.resolve("state"));
-    try (var database = Database.open(state.resolve("state.db"))) {
-      var samples = Samples.open(database);
-      var key = new SeriesKey("guest", guest.uuid("pool"), Measure.DATA_USED);
+    try (var database = StateDatabase.open(state.resolve("state.db"))) {
+      var samples = TimeSeriesStore.open(database);
+      var key = new SeriesKey("guest", guest.uuid("pool"), SeriesMetric.DATA_USED);
       var used = status("pool").usedBytes();
       var now = Instant.now();
-      var polls = new ArrayList<Poll>();
+      var polls = new ArrayList<MetricsPoll>();
       for (var hours = 48; hours > 0; hours--) {
         polls.add(
-            new Poll(
+            new MetricsPoll(
                 now.minus(Duration.ofHours(hours)), Map.of(key, used - hours * 30.0 * MIB / 24)));
       }
       samples.addAll(polls);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.Evaluator;
-import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.metrics.Observations;
+import io.lumeo.alerts.AlertEvaluator;
+import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
@@ -19,8 +19,8 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.doctor.Doctor;
-import io.lumeo.reports.doctor.TextReport;
+import io.lumeo.reports.doctor.HealthChecker;
+import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
@@ -131,12 +131,12 @@ class DoctorOnLvmIT {
       var system = LvmGuest.system(unchanged, directory, LvmDriverConfig.defaults().reservePercent());
       var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
       var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
-      var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();
+      var findings = HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults()).problems();
       var now = diagnosis.inventory().takenAt();
       var alerts =
-          Evaluator.evaluate(
+          AlertEvaluator.evaluate(
                   AlertState.empty(),
-                  Observations.of(diagnosis.inventory(), List.of(), now),
+                  StorageMetrics.of(diagnosis.inventory(), List.of(), now),
                   _ -> Optional.of(advisor),
                   AlertSettings.defaults(),
                   now)
@@ -151,7 +151,7 @@ class DoctorOnLvmIT {
 
       theGuardsHold(findings, alerts);
       assertThat(findings)
-          .flatExtracting(TextReport::headline, TextReport::consequence)
+          .flatExtracting(HealthCheckFormatter::headline, HealthCheckFormatter::consequence)
           .as("commands that were not planned")
           .noneMatch(text -> text.toString().contains("`"));
       everyChangeIsPlannedAsTyped(new HostShell(guest.rig, directory).through(unchanged), advice);
@@ -161,7 +161,7 @@ class DoctorOnLvmIT {
       all.addAll(withOtherSettings(guest));
       assertThat(ProblemCode.alerts())
           .filteredOn(
-              code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || Rules.of(code).isChecked())
+              code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || BuiltInAlertRules.of(code).isChecked())
           .filteredOn(code ->
               !EnumSet.range(ProblemCode.NO_QUORUM, ProblemCode.VOLUME_UNUSED).contains(code))
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
@@ -172,7 +172,7 @@ class DoctorOnLvmIT {
               finding.code() == ProblemCode.TOOL_WARNING && finding.severity() != Severity.INFO)
           .as("all else that LVM warns of is understood")
           .allMatch(
-              finding -> TextReport.headline(finding).contains("segment type does not match"));
+              finding -> HealthCheckFormatter.headline(finding).contains("segment type does not match"));
     }
   }
 
@@ -229,7 +229,7 @@ class DoctorOnLvmIT {
     isRefused(advice(findings, ProblemCode.BACKUP_OUTDATED, "copied"), "same physical volume");
     // The orphaned device looks free.
     isRefused(advice(findings, ProblemCode.GROUP_FULL, "tight"), "Attach a blank disk");
-    assertThat(find(findings, ProblemCode.VOLUME_FAILED, "worn/origin").map(TextReport::headline))
+    assertThat(find(findings, ProblemCode.VOLUME_FAILED, "worn/origin").map(HealthCheckFormatter::headline))
         .contains("the merge into worn/origin has failed");
     assertThat(find(findings, ProblemCode.SNAPSHOT_INVALID, "worn/snap")).isEmpty();
     assertThat(alerts)
@@ -279,7 +279,7 @@ class DoctorOnLvmIT {
               ChangeRemedyConverter.toChange(advice(findings, code, subject(code)).getFirst()));
       guest.system.apply(guest.system.planFromCachedState(change), ProgressMonitor.none());
     }
-    var left = guest.examine().findings();
+    var left = guest.examine().problems();
     assertThat(MENDED)
         .filteredOn(code -> find(left, code, subject(code)).isPresent())
         .as("not mended")
@@ -297,7 +297,7 @@ class DoctorOnLvmIT {
         echo 'IDTYPE=sys_wwid IDNAME=naa.1 DEVNAME=/dev/sdz PVID=%s' >>devices/system.devices
         """,
         "a".repeat(32));
-    return guest.examine().findings();
+    return guest.examine().problems();
   }
 
   private static Optional<Problem> find(List<Problem> findings, ProblemCode code, String subject) {

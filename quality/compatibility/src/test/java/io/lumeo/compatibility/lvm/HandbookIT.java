@@ -196,7 +196,7 @@ class HandbookIT {
       return;
     }
     var found =
-        guest.examine().findings().stream()
+        guest.examine().problems().stream()
             .map(finding -> finding.code())
             .map(ProblemCode::id)
             .toList();

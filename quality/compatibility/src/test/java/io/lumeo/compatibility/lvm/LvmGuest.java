@@ -2,14 +2,14 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.block.FileDevice;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.reports.doctor.Doctor;
-import io.lumeo.reports.doctor.Examination;
+import io.lumeo.reports.doctor.HealthChecker;
+import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -152,10 +152,10 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// What the doctor says of it now.
-  Examination examine() throws StorageSystemException {
+  HealthCheckReport examine() throws StorageSystemException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
-    return Doctor.examine(diagnosis, advisor, Rules.defaults());
+    return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }
 
   public PlanOutcome apply(Change change) throws StorageSystemException {

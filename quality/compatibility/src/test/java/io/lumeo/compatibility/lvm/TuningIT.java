@@ -3,15 +3,15 @@ package io.lumeo.compatibility.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.forecasts.TuningResults;
-import io.lumeo.state.Database;
+import io.lumeo.forecasts.TuningResultStore;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.KernelRig;
-import io.lumeo.tuning.Effort;
-import io.lumeo.tuning.Place;
-import io.lumeo.tuning.Study;
-import io.lumeo.tuning.Tuner;
+import io.lumeo.tuning.BenchmarkLimits;
+import io.lumeo.tuning.ScratchLocation;
+import io.lumeo.tuning.TuningReport;
+import io.lumeo.tuning.StorageTuner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("tuning")
 class TuningIT {
   private static final boolean REWRITE = System.getProperty("rewrite", "").equals("true");
-  private static final Effort EFFORT =
+  private static final BenchmarkLimits EFFORT =
       REWRITE
-          ? new Effort(128 << 20, Duration.ofSeconds(3), 15)
-          : new Effort(8 << 20, Duration.ofSeconds(1), 1);
+          ? new BenchmarkLimits(128 << 20, Duration.ofSeconds(3), 15)
+          : new BenchmarkLimits(8 << 20, Duration.ofSeconds(1), 1);
   private static final List<Long> CHUNKS =
       REWRITE
           ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10)
@@ -45,7 +45,7 @@ class TuningIT {
   void chunkSizesAreCompared() throws IOException, StorageSystemException {
     var chunks =
         study(
-            (tuner, _) -> tuner.chunkSize(new Place.Group("vg"), CHUNKS, EFFORT),
+            (tuner, _) -> tuner.chunkSize(new ScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
             "chunk-size",
             TuningTables::chunks);
     assertThat(chunks.recommendations()).hasSize(3);
@@ -60,7 +60,7 @@ class TuningIT {
   void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
     var snapshots =
         study(
-            (tuner, _) -> tuner.snapshotCost(new Place.Group("vg"), EFFORT),
+            (tuner, _) -> tuner.snapshotCost(new ScratchLocation.ExistingGroup("vg"), EFFORT),
             "snapshot-cost",
             TuningTables::snapshots);
     assertThat(snapshots.recommendations()).hasSize(2);
@@ -74,7 +74,7 @@ class TuningIT {
         (tuner, rig) -> {
           rig.loadRaid();
           return tuner.layout(
-              new Place.Devices(List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
+              new ScratchLocation.EmptyDevices(List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
               EFFORT);
         };
     assertThat(study(onOwnDevices, "layout", TuningTables::layouts).results())
@@ -83,19 +83,19 @@ class TuningIT {
   }
 
   private interface Measurement {
-    Study take(Tuner tuner, KernelRig rig) throws IOException, StorageSystemException;
+    TuningReport take(StorageTuner tuner, KernelRig rig) throws IOException, StorageSystemException;
   }
 
   /// Runs a study, which must keep its results and leave the host as it was.
-  private Study study(Measurement measurement, String name, Function<Study, String> table)
+  private TuningReport study(Measurement measurement, String name, Function<TuningReport, String> table)
       throws IOException, StorageSystemException {
     int scale = REWRITE ? 2 : 1;
     try (var guest = LvmGuest.boot(directory, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
-        var database = Database.open(directory.resolve("state.db"))) {
+        var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
-      var baseline = TuningResults.open(database);
+      var baseline = TuningResultStore.open(database);
       var tuner =
-          new Tuner(
+          new StorageTuner(
               guest.rig.commands(), baseline, InstantSource.system(), _ -> true, ProgressMonitor.none());
 
       var study = measurement.take(tuner, guest.rig);
@@ -110,7 +110,7 @@ class TuningIT {
     }
   }
 
-  private static double spaceRatio(Study study, String chunk) {
+  private static double spaceRatio(TuningReport study, String chunk) {
     return study.results().stream()
         .filter(result -> chunk.equals(result.parameters().get("chunk")))
         .mapToDouble(result -> result.figures().getOrDefault("space_ratio", 0.0))
@@ -128,7 +128,7 @@ class TuningIT {
   @Test
   void whatAKilledStudyLeftIsRemoved() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300, 100);
-        var database = Database.open(directory.resolve("state.db"))) {
+        var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell(
           """
           lvcreate -q -y --addtag lumeo.tune --type thin-pool -L 64M -n lumeo_tune_pool1 vg
@@ -141,9 +141,9 @@ class TuningIT {
           """,
           guest.rig.disk(1));
       var tuner =
-          new Tuner(
+          new StorageTuner(
               guest.rig.commands(),
-              TuningResults.open(database),
+              TuningResultStore.open(database),
               InstantSource.system(),
               _ -> true,
               ProgressMonitor.none());

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.lvm;
 
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.testing.Repository;
-import io.lumeo.tuning.Study;
+import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class TuningTables {
     return page.substring(0, from) + "\n" + table + "\n" + page.substring(to);
   }
 
-  static String chunks(Study study) {
+  static String chunks(TuningReport study) {
     var chunks = study.results().stream().map(r -> r.parameters().get("chunk")).distinct().toList();
     var columns =
         List.of(
@@ -63,7 +63,7 @@ final class TuningTables {
     return chunk.endsWith("m") ? number * 1024 : number;
   }
 
-  static String snapshots(Study study) {
+  static String snapshots(TuningReport study) {
     var columns =
         List.of(
             new Column("random writes to new places", "write-after-snapshot", "write_iops"),
@@ -85,7 +85,7 @@ final class TuningTables {
     return table.toString();
   }
 
-  static String layouts(Study study) {
+  static String layouts(TuningReport study) {
     var columns =
         List.of(
             new Column("sequential writes", "write-sequential", "write_iops"),
@@ -116,7 +116,7 @@ final class TuningTables {
   private static String row(
       String name,
       List<Column> columns,
-      Study study,
+      TuningReport study,
       Predicate<TuningResult> which,
       Predicate<TuningResult> first) {
     return columns.stream()
@@ -131,7 +131,7 @@ final class TuningTables {
         .collect(Collectors.joining(" | ", "| " + name + " | ", " |"));
   }
 
-  private static double figure(Study study, Predicate<TuningResult> which, String figure) {
+  private static double figure(TuningReport study, Predicate<TuningResult> which, String figure) {
     return study.results().stream()
         .filter(which)
         .mapToDouble(result -> result.figures().getOrDefault(figure, 0.0))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUp;
-import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Tool;
@@ -61,7 +61,7 @@ class MountIT {
   void leaveNothing() throws IOException, StorageSystemException {
     lumeo.umountAll();
     var pool =
-        new DirectoryPool(
+        new DirectoryPoolSystem(
             "own", served, served.resolve("state"), InstantSource.system(), new Random());
     for (var volume : pool.inventory().volumes()) {
       pool.apply(pool.plan(new Change.Delete(volume.uuid())), ProgressMonitor.none());

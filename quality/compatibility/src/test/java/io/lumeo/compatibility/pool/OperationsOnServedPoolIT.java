@@ -8,8 +8,8 @@ import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.compatibility.lvm.PartitionedDisk;
 import io.lumeo.server.WholeCommand;
-import io.lumeo.service.client.DirectoryPool;
-import io.lumeo.service.local.ServedVolumes;
+import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -75,10 +75,10 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   private record Served(Path dir, LumeoUp lumeo, Path points, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
-      return new DirectoryPool(
+      return new DirectoryPoolSystem(
           "own",
           dir.resolve("pool"),
-          ServedVolumes.seenBy(LocalCommandRunner.direct(), false),
+          NbdVolumeInspector.create(LocalCommandRunner.direct(), false),
           dir.resolve("state"),
           InstantSource.system(),
           new Random());

@@ -1,0 +1,91 @@
+package io.lumeo.cli;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolLocation;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.EnvironmentVariables;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options that locate a pool: its directory, or its metadata and data files.
+public class PoolLocationOptions {
+  /// The help of `--dir`.
+  public static final String DIRECTORY =
+      "Pool directory (default: $LUMEO_DIR, then the current directory if it has a pool,"
+          + " then ./lumeo-data).";
+
+  private final EnvironmentVariables variables;
+
+  public PoolLocationOptions(EnvironmentVariables variables) {
+    this.variables = variables;
+  }
+
+  @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
+  private @Nullable Path directory;
+
+  private boolean isDefault;
+
+  @Mixin TwoFiles twoFiles = new TwoFiles();
+
+  /// The pool directory.
+  ///
+  /// @throws IOException if the default directory is unreadable or untrusted
+  public Path directory() throws IOException {
+    if (directory == null) {
+      directory = PoolDirectories.defaultDirectory(variables);
+      isDefault = true;
+    }
+    return directory;
+  }
+
+  /// Sets the value of `--dir`.
+  public void takeDirectory(Path dir) {
+    directory = dir;
+    isDefault = false;
+  }
+
+  /// The `--dir` option for suggested commands; empty if the default is used.
+  public String directoryOption() {
+    return directory == null || isDefault ? "" : " --dir " + HumanFormat.shellQuote(directory.toString());
+  }
+
+  /// Sets `--meta` from a positional parameter, unless that is null.
+  ///
+  /// @throws StorageException if `--meta` was also given
+  public void takeMetadata(@Nullable Path file) throws StorageException {
+    if (file != null) {
+      if (twoFiles.metadata != null) {
+        throw new StorageException.InvalidArgument(
+            "specify either FILE or --meta, not both");
+      }
+      twoFiles.metadata = file;
+    }
+  }
+
+  /// The selected pool.
+  ///
+  /// @throws IOException if the default directory is unreadable or untrusted
+  public PoolLocation pool() throws IOException {
+    var paths = twoFiles.paths();
+    return paths.isSpecified() ? new PoolLocation(paths) : new PoolLocation(directory(), paths);
+  }
+
+  /// These options as a selector.
+  ///
+  /// @param configuration null for the default
+  public SystemSelector selector(@Nullable Path configuration) {
+    return new SystemSelector(
+        Optional.ofNullable(isDefault ? null : directory),
+        configuration,
+        Optional.empty(),
+        false,
+        null,
+        twoFiles.paths());
+  }
+}

@@ -1,0 +1,104 @@
+package io.lumeo.accounts.oidc;
+
+import com.nimbusds.jose.util.JSONObjectUtils;
+import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
+import io.lumeo.http.HttpClient;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.text.ParseException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/// JSON requests to a provider, which may be slow, down or an impostor. Follows no redirects.
+final class OidcHttpClient {
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+  private static final int OK = 200;
+
+  private final Duration timeout;
+  private final @Nullable Path caCertificate;
+
+  /// @param timeout per request, until the last byte of the response
+  /// @param caCertificate the only trusted CA, or null for the system's trust store
+  OidcHttpClient(Duration timeout, @Nullable Path caCertificate) {
+    this.timeout = timeout;
+    this.caCertificate = caCertificate;
+  }
+
+  /// A response.
+  record Response(URI from, int status, String body) {
+    /// @throws ProviderUnavailableException if the body is not a JSON object
+    Map<String, Object> json() throws ProviderUnavailableException {
+      try {
+        return JSONObjectUtils.parse(body);
+      } catch (ParseException e) {
+        throw new ProviderUnavailableException("%s returned invalid JSON".formatted(from), e);
+      }
+    }
+
+    /// This response, if its status is 200.
+    Response requireOk() throws ProviderUnavailableException {
+      if (status != OK) {
+        throw new ProviderUnavailableException("%s returned status %d".formatted(from, status));
+      }
+      return this;
+    }
+  }
+
+  Response get(URI address) throws ProviderUnavailableException {
+    return send("GET", address, Map.of(), "");
+  }
+
+  Response send(String method, URI address, Map<String, String> headers, String body)
+      throws ProviderUnavailableException {
+    var client =
+        new HttpClient(
+            timeout, MAX_RESPONSE_BYTES, caCertificate == null ? null : sslContext(caCertificate), null);
+    var all = new HashMap<>(headers);
+    all.put("Accept", "application/json");
+    try {
+      var response = client.send(method, address, all, body.getBytes(StandardCharsets.UTF_8));
+      return new Response(
+          address,
+          response.status(),
+          new String(response.body().readAllBytes(), StandardCharsets.UTF_8));
+    } catch (SocketTimeoutException e) {
+      throw new ProviderUnavailableException(
+          "request to %s timed out after %d ms".formatted(address, timeout.toMillis()), e);
+    } catch (ConnectException | UnknownHostException e) {
+      throw new ProviderUnavailableException(
+          "cannot connect to %s: unknown host or connection refused".formatted(address), e);
+    } catch (IOException e) {
+      throw new ProviderUnavailableException("request to %s failed: %s".formatted(address, e.getMessage()), e);
+    }
+  }
+
+  private static SSLContext sslContext(Path caCertificate) throws ProviderUnavailableException {
+    try (var in = Files.newInputStream(caCertificate)) {
+      var known = KeyStore.getInstance(KeyStore.getDefaultType());
+      known.load(null);
+      for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+        known.setCertificateEntry("authority-" + known.size(), one);
+      }
+      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(known);
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new ProviderUnavailableException("cannot read the CA certificate of the OpenID provider", e);
+    }
+  }
+}

@@ -1,0 +1,115 @@
+package io.lumeo.agent;
+
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// A cache of the space that deleting each volume of a pool would free. Computing it can take
+/// minutes, so listings show the cached values. It is one file per pool in the state directory, so
+/// that a listing need not open the database.
+///
+/// @param oldestFirstBytes see [SnapshotSpace#oldestFirstBytes]; only the agent computes them, for forecasts
+public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> oldestFirstBytes) {
+  private static final long MAX_FILE_BYTES = 64 << 20;
+
+  /// The exclusive size of a volume and when it was measured.
+  public record Count(long exclusiveBytes, Instant countedAt) {}
+
+  /// The counts of one moment.
+  public static Map<String, Count> at(Map<String, Long> bytesByUuid, Instant moment) {
+    var counts = new HashMap<String, Count>();
+    bytesByUuid.forEach((uuid, bytes) -> counts.put(uuid, new Count(bytes, moment)));
+    return counts;
+  }
+
+  /// The counts that a system keeps itself, and tells with its inventory.
+  public static Map<String, Count> in(Inventory inventory) {
+    var counts = new HashMap<String, Count>();
+    for (var volume : inventory.volumes()) {
+      var bytes = volume.attributes().exclusiveBytes();
+      if (bytes != null) {
+        counts.put(volume.uuid(), new Count(bytes, inventory.takenAt()));
+      }
+    }
+    return counts;
+  }
+
+  /// The stored counts of a pool; none if it was never counted.
+  public static ExclusiveSizeCache read(Path state, String pool) {
+    var file = file(state, pool);
+    try {
+      if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Files.size(file) <= MAX_FILE_BYTES) {
+        return JsonRecordMapper.fromStoredTree(Json.read(Files.readAllBytes(file)), ExclusiveSizeCache.class);
+      }
+    } catch (IOException _) {
+      // It is a cache: what cannot be read is shown as not counted, and the next count replaces it.
+    }
+    return new ExclusiveSizeCache(Map.of(), Map.of());
+  }
+
+  /// The cached space usage by UUID, of snapshots that the agent has measured and of trashed
+  /// volumes.
+  public static Map<String, SnapshotSpace> snapshots(Path state, Inventory inventory) {
+    var spaces = new HashMap<String, SnapshotSpace>();
+    var trash =
+        inventory.volumes().stream()
+            .filter(VolumeNameResolver::isTrashed)
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
+    for (var pool : inventory.pools()) {
+      var stored = read(state, pool.uuid());
+      stored.byUuid.forEach((uuid, count) -> {
+        var ending = stored.oldestFirstBytes.get(uuid);
+        if (ending != null || trash.contains(uuid)) {
+          long alone = count.exclusiveBytes();
+          spaces.put(
+              uuid,
+              new SnapshotSpace(uuid, alone, ending == null ? alone : Math.max(alone, ending)));
+        }
+      });
+    }
+    return spaces;
+  }
+
+  /// These counts with newer ones, and without the volumes that are no longer in the pool.
+  public ExclusiveSizeCache with(Map<String, Count> newer, Inventory inventory, String pool) {
+    var counts = new HashMap<String, Count>();
+    for (var volume : inventory.volumes()) {
+      var count = newer.getOrDefault(volume.uuid(), byUuid.get(volume.uuid()));
+      if (count != null && volume.pool().equals(pool)) {
+        counts.put(volume.uuid(), count);
+      }
+    }
+    return new ExclusiveSizeCache(counts, oldestFirstBytes);
+  }
+
+  /// Replaces the stored counts of a pool.
+  ///
+  /// @throws IOException if the file cannot be written
+  public void write(Path state, String pool) throws IOException {
+    var next = Files.createTempFile(Files.createDirectories(state), "space-", ".new");
+    try {
+      Files.write(next, Json.write(this));
+      Files.move(next, file(state, pool), StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+  }
+
+  /// The uuid comes from a host, so it is not trusted to be a file name.
+  private static Path file(Path state, String pool) {
+    return state.resolve("space-" + pool.replaceAll("[^A-Za-z0-9-]", "_") + ".json");
+  }
+}

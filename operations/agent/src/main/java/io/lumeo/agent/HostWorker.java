@@ -1,0 +1,383 @@
+package io.lumeo.agent;
+
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.runs.AutoExtendRun;
+import io.lumeo.agent.runs.SnapshotReplicator;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.ScheduledMaintenance;
+import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.alerts.MetricUnit;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.PollInterval;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The agent's work for one host, as four kinds of rounds. Each has its own thread, so that a long
+/// verification never delays pool growth: [#monitor] polls and extends, [#snapshot] creates and
+/// deletes snapshots, [#maintain] verifies and trims, [#copy] replicates snapshots.
+final class HostWorker {
+  private static final System.Logger LOG = System.getLogger(HostWorker.class.getName());
+
+  /// Maximum age of the inventory; usage is read at every poll.
+  private static final Duration INVENTORY_MAX_AGE = Duration.ofMinutes(5);
+
+  /// The same where file systems grow (only the inventory shows their usage), or growth waits for
+  /// free space.
+  private static final Duration GROWTH_INVENTORY_MAX_AGE = Duration.ofMinutes(1);
+
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(2);
+
+  /// Maximum age of the inventory by which other threads see what is due. They read a fresh one
+  /// before acting.
+  private static final Duration RECENT = Duration.ofSeconds(10);
+
+  private static final Duration RECOVERY_INTERVAL = Duration.ofMinutes(1);
+
+  private final ManagedHost host;
+  private final AgentState state;
+  private final MonitoringListener monitoring;
+  private final TimeSource time;
+
+  private final PlanRecovery recovery;
+  private final AutoExtendRun growth;
+  private final SnapshotScheduler scheduler;
+  private final ScheduledMaintenance maintenance;
+  private final SnapshotReplicator replicator;
+
+  /// Whether the previous agent's leftovers have been checked.
+  private volatile boolean isReady;
+
+  private long recoveredNanos;
+  private @Nullable Inventory inventory;
+
+  /// The latest inventory, for other threads.
+  private volatile @Nullable Inventory recent;
+
+  private List<UsageSample> usage = List.of();
+
+  /// The prefetch sent with the last poll, for the poll's listeners.
+  private Prefetch prefetch = new Prefetch(List.of());
+
+  /// How many plans were applied to the host, and how many of them the inventory shows.
+  private final AtomicLong applied = new AtomicLong();
+
+  private long appliedAtInventory;
+
+  /// Whether a plan may be half done: one of an earlier agent, or one that ended in doubt.
+  private volatile boolean isInDoubt = true;
+
+  /// Held during a poll: it guards the inventory, and keeps the polls of one host in order.
+  private final ReentrantLock polling = new ReentrantLock();
+
+  /// The reason for the current poll interval.
+  private String pollReason = PollInterval.IDLE_REASON;
+
+  /// Whether growth was blocked by lack of space at the last poll.
+  private volatile boolean isBlocked;
+
+  HostWorker(
+      ManagedHost host,
+      AgentState state,
+      MonitoringListener monitoring,
+      ClockJumpDetector clock,
+      Function<String, Optional<ManagedHost>> hosts,
+      BooleanSupplier stopping) {
+    this.host = host;
+    this.state = state;
+    this.monitoring = monitoring;
+    this.time = state.time();
+    var context =
+        new RunContext(
+            host, state, monitoring, clock::recentJump, ConcurrentHashMap.newKeySet(), stopping);
+    this.recovery = new PlanRecovery(host, state);
+    this.growth = new AutoExtendRun(context);
+    this.scheduler = new SnapshotScheduler(context);
+    this.maintenance = new ScheduledMaintenance(context);
+    this.replicator = new SnapshotReplicator(context, hosts);
+  }
+
+  ManagedHost host() {
+    return host;
+  }
+
+  /// A plan was applied to the host, so its inventory is stale. May be called by any thread.
+  void changed(boolean mayBeHalfDone) {
+    if (mayBeHalfDone) {
+      isInDoubt = true;
+    }
+    applied.incrementAndGet();
+    recent = null;
+  }
+
+  long changeCount() {
+    return applied.get();
+  }
+
+  /// Takes and shows a new inventory if the last one is stale. May be called by any thread.
+  ///
+  /// @return whether it was
+  boolean refresh() {
+    polling.lock();
+    try {
+      var isStale = applied.get() != appliedAtInventory;
+      if (isStale) {
+        var began = time.nanos();
+        publish(readInventory(true), began);
+      }
+      return isStale;
+    } catch (StorageSystemException failure) {
+      publishFailure(failure.getMessage());
+      return true;
+    } catch (RuntimeException problem) {
+      // The caller's change is made, and must not look failed; the next poll reports this.
+      LOG.log(System.Logger.Level.WARNING, host.name() + " cannot be polled", problem);
+      return true;
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  /// Polls the host, notifies the listeners, and extends what needs it.
+  ///
+  /// @return when to poll again
+  /// @throws IOException if something cannot be recorded
+  Instant monitor() throws IOException, InterruptedException {
+    var polled = poll();
+    if (polled.isEmpty()) {
+      return time.instant().plus(state.configuration().get().monitors().pollInterval());
+    }
+    var seen = polled.get();
+    var fresh = seen.inventory().withUsage(seen.usage());
+    grow(fresh);
+    return next(fresh, seen.usage().isEmpty() ? Duration.ZERO : seen.cost());
+  }
+
+  private Optional<PollResult.Success> poll() throws IOException, InterruptedException {
+    polling.lockInterruptibly();
+    try {
+      var began = time.nanos();
+      Inventory seen;
+      try {
+        // One new inventory serves both.
+        seen = readInventory(isRecoveryDue() && (isInDoubt || recovery.isNeeded()));
+        var isFullInventory = usage.isEmpty();
+        if (isRecoveryDue() && isFullInventory && recover(seen)) {
+          seen = readInventory(true);
+        }
+      } catch (StorageSystemException failure) {
+        publishFailure(failure.getMessage());
+        return Optional.empty();
+      } catch (RuntimeException | Error bug) {
+        // The log has the stack trace; an alert must report that this host is unmanaged.
+        publishFailure("cannot poll %s: %s".formatted(host.name(), bug));
+        throw bug;
+      }
+      return Optional.of(publish(seen, began));
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  private PollResult.Success publish(Inventory seen, long beganNanos) {
+    var cost = Duration.ofNanos(time.nanos() - beganNanos);
+    var result = new PollResult.Success(host, time.instant(), seen, usage, cost);
+    prefetch.then(() -> monitoring.onPoll(result));
+    return result;
+  }
+
+  private void publishFailure(String reason) {
+    monitoring.onPoll(new PollResult.Failure(host, time.instant(), reason, inventory));
+  }
+
+  private boolean isRecoveryDue() {
+    return !isReady || time.nanos() - recoveredNanos >= RECOVERY_INTERVAL.toNanos();
+  }
+
+  /// Recovers unfinished changes before new ones start. A snapshot inspection has no plan, so its
+  /// leftovers show only on the host: each new inventory is searched for them.
+  ///
+  /// @return whether anything was recovered, which makes the inventory stale
+  private boolean recover(Inventory seen) throws StorageSystemException, IOException {
+    recoveredNanos = time.nanos();
+    isInDoubt = false;
+    var recovered = PlanRecovery.RecoveryResult.PARTIAL;
+    try {
+      recovered = recovery.recover(seen);
+      isReady = true;
+    } finally {
+      if (recovered == PlanRecovery.RecoveryResult.PARTIAL) {
+        isInDoubt = true;
+      }
+    }
+    return recovered != PlanRecovery.RecoveryResult.NOTHING;
+  }
+
+  private Inventory readInventory(boolean force) throws StorageSystemException {
+    var known = inventory;
+    var count = applied.get(); // read first, so that a concurrent change triggers another inventory
+    if (force || count != appliedAtInventory || known == null || isOld(known)) {
+      prefetch = monitoring.prefetch(host, true);
+      known = prefetch.during(host.system()::inventory);
+      appliedAtInventory = count;
+      inventory = known;
+      recent = known;
+      usage = List.of();
+    } else {
+      prefetch = monitoring.prefetch(host, false);
+      usage = prefetch.during(host.system()::usage);
+    }
+    return known;
+  }
+
+  private boolean isOld(Inventory known) {
+    var growing = state.configuration().get().growth();
+    var longest =
+        isBlocked
+                || growing.stream()
+                    .anyMatch(rule -> rule.target() instanceof GrowthSettings.VolumeTarget)
+            ? GROWTH_INVENTORY_MAX_AGE
+            : INVENTORY_MAX_AGE;
+    return !isWithin(longest, known);
+  }
+
+  private boolean isWithin(Duration span, Inventory known) {
+    var age = Duration.between(known.takenAt(), time.instant());
+    return !age.isNegative() && age.compareTo(span) < 0;
+  }
+
+  private void grow(Inventory fresh) throws IOException, InterruptedException {
+
+    var report = growth.run(fresh);
+    isBlocked = growth.isWaiting();
+    if (report.mayHaveChanged()) {
+      changed(false); // also where nothing was applied: it was decided from figures that are old
+    }
+  }
+
+  private Instant next(Inventory fresh, Duration cost) {
+    var monitors = state.configuration().get().monitors();
+    var interval =
+        PollInterval.choose(
+            monitors.pollInterval(),
+            MIN_POLL_INTERVAL,
+            monitors.maxPollInterval(),
+            timeToFull(fresh),
+            cost);
+    if (!interval.reason().equals(pollReason)) {
+      pollReason = interval.reason();
+      LOG.log(
+          System.Logger.Level.INFO,
+          () ->
+              "polling %s every %s: %s"
+                  .formatted(
+                      host.name(),
+                      MetricUnit.SECONDS.format(interval.interval().toMillis() / 1000.0),
+                      interval.reason()));
+    }
+    return time.instant().plus(interval.interval());
+  }
+
+  /// The shortest time to full on the host at current rates, or null if nothing fills.
+  private @Nullable Duration timeToFull(Inventory fresh) {
+    return Stream.concat(
+            fresh.pools().stream().flatMap(this::filling),
+            fresh.volumes().stream().flatMap(this::filling))
+        .min(Duration::compareTo)
+        .orElse(null);
+  }
+
+  private Stream<Duration> filling(Pool pool) {
+    if (!pool.isThin()) {
+      return Stream.of();
+    }
+    return Stream.concat(
+        filling(pool.uuid(), GrowthTarget.POOL_DATA, pool.data()),
+        filling(pool.uuid(), GrowthTarget.POOL_METADATA, pool.metadata()));
+  }
+
+  private Stream<Duration> filling(Volume volume) {
+    return volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
+        ? filling(volume.uuid(), GrowthTarget.SNAPSHOT_STORE, volume.data())
+        : Stream.of();
+  }
+
+  private Stream<Duration> filling(String uuid, GrowthTarget target, @Nullable SpaceUsage use) {
+    var rate = monitoring.fillBytesPerHour(host.name(), uuid, target).orElse(0);
+    return use == null || rate <= 0
+        ? Stream.of()
+        : Stream.of(Duration.ofSeconds((long) (use.freeBytes() * 3600.0 / rate)));
+  }
+
+  /// Makes the snapshots that are due, and deletes what is no longer kept.
+  ///
+  /// @return when the next is due
+  Instant snapshot() throws StorageSystemException, IOException, InterruptedException {
+    if (!isReady) {
+      return time.instant().plus(MIN_POLL_INTERVAL);
+    }
+    var policies = policies();
+    var seen = recent;
+    return seen != null && isWithin(RECENT, seen)
+        ? scheduler.round(policies, seen)
+        : scheduler.round(policies);
+  }
+
+  /// Verifies and trims what is due.
+  ///
+  /// @return when the next is due
+  Instant maintain() throws StorageSystemException, IOException, InterruptedException {
+    if (!isReady) {
+      return time.instant().plus(MIN_POLL_INTERVAL);
+    }
+    return maintenance.round(policies(), state.configuration().get().trim());
+  }
+
+  private List<ResolvedPolicy> policies() {
+    return state.configuration().get().policiesOn(host.name()).stream()
+        .map(ResolvedPolicy::of)
+        .toList();
+  }
+
+  /// Copies missing snapshots to other hosts.
+  ///
+  /// @return when there is more to copy
+  Instant copy() throws StorageSystemException, IOException {
+    var seen = recent;
+    if (!isReady || (seen == null && !isCopied())) {
+      return time.instant().plus(MIN_POLL_INTERVAL);
+    }
+    return seen != null && (isWithin(RECENT, seen) || !isCopied())
+        ? replicator.round(seen)
+        : replicator.round();
+  }
+
+  /// Whether any policy copies this host's snapshots.
+  private boolean isCopied() {
+    return state.configuration().get().policies().stream()
+        .anyMatch(policy ->
+            policy.enabled()
+                && !policy.copies().isEmpty()
+                && policy.volumes().stream()
+                    .anyMatch(selector -> selector.host().matches(host.name())));
+  }
+}

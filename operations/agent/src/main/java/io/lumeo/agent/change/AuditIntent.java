@@ -1,0 +1,45 @@
+package io.lumeo.agent.change;
+
+import java.util.List;
+import java.util.Set;
+
+/// The actor, verb and targets of an action, for the audit log.
+///
+/// @param actor `policy:databases`, `growth:thin-pools`, `uid:0`
+/// @param source the trigger: `schedule`, `poll`, `local`, an address or a user
+/// @param verb the action: `snapshot.create`, `grow.pool-data`
+/// @param system the host name
+/// @param targets the UUIDs of the affected objects
+/// @param name the display name of the first target; empty if unknown
+public record AuditIntent(
+    String actor, String source, String verb, String system, List<String> targets, String name) {
+  private static final Set<String> TIMERS = Set.of("schedule", "poll");
+
+  public AuditIntent {
+    targets = List.copyOf(targets);
+  }
+
+  public AuditIntent(String actor, String source, String verb, String system, List<String> targets) {
+    this(actor, source, verb, system, targets, "");
+  }
+
+  /// The intent of a scheduled run.
+  public static AuditIntent scheduled(String actor, String verb, String system, String target) {
+    return new AuditIntent(actor, "schedule", verb, system, List.of(target));
+  }
+
+  /// Returns a copy with the name of its first target.
+  public AuditIntent withName(String targetName) {
+    return new AuditIntent(actor, source, verb, system, targets, targetName);
+  }
+
+  /// Returns a copy with another verb.
+  AuditIntent withVerb(String other) {
+    return new AuditIntent(actor, source, other, system, targets, name);
+  }
+
+  /// Returns a copy triggered by a user instead of the schedule.
+  AuditIntent requestedBy(String user) {
+    return TIMERS.contains(source) ? new AuditIntent(actor, user, verb, system, targets, name) : this;
+  }
+}

@@ -1,0 +1,15 @@
+package io.lumeo.agent.change;
+
+/// The actor, source and reason of a change.
+///
+/// @param actor the user or policy as named in the audit log: `uid:0`, `policy:databases`
+/// @param source the origin of the request: `schedule`, `local`, an address
+/// @param reason the prefix of its audit messages
+public record ChangeAuthor(String actor, String source, String reason) {
+  /// The author of a manual change.
+  ///
+  /// @param name the user's display name
+  public static ChangeAuthor manual(String actor, String name, String source) {
+    return new ChangeAuthor(actor, source, "requested by " + name);
+  }
+}

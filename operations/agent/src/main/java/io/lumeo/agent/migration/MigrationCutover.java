@@ -1,0 +1,405 @@
+package io.lumeo.agent.migration;
+
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotHookRunner;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.settings.CommandHook;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// Finishes a [VolumeMigration], whose locks the caller holds. For one use.
+///
+/// ```text
+/// writer gone -> fence -> transfer last snapshot -> unchanged? -> clone -> tag -> name -> unchanged? -> tidy
+///                  ^-------- a failure takes the fence away --------^
+/// ```
+///
+/// The new volume's name is the commit. Before it nothing counts, and another attempt starts over
+/// with what has arrived; after it another attempt only does the rest, and never transfers again. The
+/// old volume's [tag][VolumeMigration#departureTag] tells that even when the new one is gone.
+public final class MigrationCutover {
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  private final MigrationRun run;
+  private final VolumeMigration migration;
+  private final ProgressMonitor progress;
+  private final Consumer<Stage> stages;
+  private long transferredBytes;
+
+  /// The stages of a cutover, in order. Unneeded stages are skipped.
+  public enum Stage {
+    CHECKING,
+    CATCHING_UP,
+    STOPPING_WRITER,
+    AWAITING_WRITER,
+    FENCING,
+    TRANSFERRING,
+    COMPARING,
+    CREATING,
+    CONFIRMING,
+    CLEANING_UP
+  }
+
+  /// The result of a cutover.
+  ///
+  /// @param volume the new volume
+  /// @param old the old volume, unless it was deleted meanwhile
+  /// @param lastSnapshot the old volume's last snapshot, the base for migrating back incrementally
+  /// @param transferredBytes the bytes transferred while the old volume was fenced
+  /// @param unselecting the ids of the policies that selected the old volume but not the new one
+  /// @param left messages about objects that could not be deleted
+  /// @param sourceState the last inventory of the source
+  /// @param targetState the last inventory of the target
+  public record Result(
+      Volume volume,
+      Optional<Volume> old,
+      Optional<Volume> lastSnapshot,
+      long transferredBytes,
+      List<String> unselecting,
+      List<String> left,
+      Inventory sourceState,
+      Inventory targetState) {}
+
+  /// @param stages receives each stage as it starts
+  public MigrationCutover(MigrationRun run, ProgressMonitor progress, Consumer<Stage> stages) {
+    this.run = run;
+    this.migration = run.migration();
+    this.progress = progress;
+    this.stages = stages;
+  }
+
+  /// Checks the preconditions of [#finish] without changing anything.
+  ///
+  /// @param mayBeInUse whether the writer will be stopped or waited for
+  /// @throws StorageSystemException if a precondition fails
+  /// @throws IOException if the audit log cannot be written
+  public void validate(boolean mayBeInUse) throws StorageSystemException, IOException {
+    var sourceState = run.readSource();
+    var targetState = run.readTarget();
+    if (migration.isCommitted(sourceState, targetState)) {
+      var _ = arrived(targetState);
+    } else {
+      check(sourceState, targetState, mayBeInUse);
+    }
+  }
+
+  private void check(Inventory sourceState, CopyTarget targetState, boolean mayBeInUse)
+      throws StorageSystemException, IOException {
+    run.check(sourceState, targetState);
+    if (!mayBeInUse) {
+      checkUnused();
+    }
+  }
+
+  /// Moves the volume permanently. The caller then removes the policy.
+  ///
+  /// @param stop stops the writer on the source host
+  /// @param timeout how long to wait for the writer
+  /// @throws Busy if the volume is in use, or was written to before the commit
+  /// @throws StorageSystemException.Refused if it was written to afterwards, or the new volume is gone
+  /// @throws StorageSystemException.Cancelled if cancelled before the volume is fenced
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
+  public Result finish(Optional<CommandHook> stop, Duration timeout)
+      throws StorageSystemException, IOException, InterruptedException {
+    return run.recorded(
+        "migration.finish",
+        () -> {
+          stages.accept(Stage.CHECKING);
+          var sourceState = run.recover(run.context().host());
+          var targetState = run.recoverTarget();
+          if (!migration.isCommitted(sourceState, targetState)) {
+            check(sourceState, targetState, stop.isPresent() || timeout.isPositive());
+            stopWriter(sourceState, stop, timeout);
+            commit(draftBehindFence(hasDrafts(sourceState) || hasDrafts(targetState.inventory())));
+          }
+          return conclude();
+        });
+  }
+
+  /// Only a finish makes them, so the answer holds for as long as the locks do.
+  private boolean hasDrafts(Inventory side) {
+    return side.volumes().stream().anyMatch(one -> one.tags().contains(migration.tag()));
+  }
+
+  /// Transfers as much as possible while the writer still runs.
+  private void stopWriter(Inventory sourceState, Optional<CommandHook> stop, Duration timeout)
+      throws StorageSystemException, IOException, InterruptedException {
+    if (isInUse()) {
+      stages.accept(Stage.CATCHING_UP);
+      var _ = run.catchUp(progress);
+    } else if (migration.isFenced(sourceState)) {
+      return; // a finish that was killed has stopped it
+    }
+    var context = run.context();
+    checkCancelled();
+    if (stop.isPresent()) {
+      stages.accept(Stage.STOPPING_WRITER);
+      var hooks = new SnapshotHookRunner(context, ResolvedPolicy.of(migration.policy()), context.now());
+      var result = hooks.stop(stop.get());
+      if (!result.isSuccess()) {
+        throw new StorageSystemException.CommandFailed(result.message());
+      }
+    }
+    var time = context.state().time();
+    long began = time.nanos();
+    var isInUse = isInUse();
+    if (isInUse && timeout.isPositive()) {
+      stages.accept(Stage.AWAITING_WRITER);
+    }
+    while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(timeout) < 0) {
+      if (progress.isCancelled()) {
+        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
+      }
+      checkCancelled();
+      time.newWakeup().await(POLL_INTERVAL);
+      isInUse = isInUse();
+    }
+    checkCancelled();
+    if (isInUse) {
+      checkUnused();
+    }
+  }
+
+  private void checkCancelled() throws StorageSystemException {
+    if (MigrationLocks.isCancelWaiting(run.context(), migration)) {
+      throw new StorageSystemException.Cancelled(
+          "the migration is being cancelled; the volume has not moved");
+    }
+  }
+
+  private boolean isInUse() throws StorageSystemException {
+    return run.context().system().isInUse(migration.settings().volume());
+  }
+
+  private void checkUnused() throws StorageSystemException {
+    if (isInUse()) {
+      var sourceState = run.context().system().inventory();
+      var volume = run.volume(sourceState);
+      var name = sourceState.nameOf(volume);
+      var use =
+          Optional.ofNullable(volume.fileSystem())
+              .map(FileSystemInfo::mountPoint)
+              .map(place -> "%s is mounted at %s".formatted(name, place))
+              .orElse("%s is in use".formatted(name));
+      throw new Busy("%s; stop using it, then retry".formatted(use));
+    }
+  }
+
+  /// Creates the new volume under a temporary name.
+  private Volume draftBehindFence(boolean hasDrafts) throws StorageSystemException, IOException {
+    try {
+      stages.accept(Stage.FENCING);
+      var left = hasDrafts ? run.deleteDrafts() : List.<String>of();
+      if (!left.isEmpty()) {
+        throw new Busy(left.getFirst());
+      }
+      var old = fence();
+      stages.accept(Stage.TRANSFERRING);
+      var copied = run.catchUp(progress);
+      transferredBytes = copied.transferredBytes();
+      stages.accept(Stage.COMPARING);
+      var targetState = run.readTarget();
+      var last = lastSnapshot(targetState, copied.volume());
+      stages.accept(Stage.CREATING);
+      var draft = draft(targetState, copied.volume(), old, last);
+      run.markDeparture();
+      return draft;
+    } catch (StorageSystemException | IOException | RuntimeException failure) {
+      unfenceAfter(failure, false);
+      throw failure;
+    }
+  }
+
+  private void commit(Volume draft) throws StorageSystemException {
+    try {
+      run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
+    } catch (StorageSystemException failure) {
+      if (unfenceAfter(failure, true)) {
+        throw failure;
+      }
+    }
+  }
+
+  /// Takes the fence away, unless the new volume has its name in spite of the failure.
+  ///
+  /// @return whether it did
+  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageSystemException {
+    try {
+      if (mayHaveArrived && migration.isCommitted(run.readSource(), run.recoverTarget())) {
+        return false;
+      }
+      run.unfence();
+      return true;
+    } catch (StorageSystemException stillFenced) {
+      failure.addSuppressed(stillFenced);
+      throw new StorageSystemException.PartiallyApplied(
+          "%s; the volume stays fenced until the migration is finished or cancelled"
+              .formatted(failure.getMessage()),
+          failure);
+    }
+  }
+
+  /// Renames the volume, then checks for clients that opened it before.
+  ///
+  /// @return the volume as it was before
+  private Volume fence() throws StorageSystemException {
+    var sourceState = run.readSource();
+    var volume = run.volume(sourceState);
+    var host = run.context().host();
+    if (!migration.isFenced(sourceState, volume)) {
+      run.apply(host, new Change.Rename(volume.uuid(), migration.fencedName(sourceState, volume)));
+    }
+    run.applyIfSupported(host, new Change.Activate(volume.uuid(), false));
+    checkUnused();
+    return volume;
+  }
+
+  /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
+  private Volume lastSnapshot(CopyTarget targetState, String copy) throws StorageSystemException {
+    var copied = targetState.inventory().volume(copy).flatMap(whole -> VolumeTags.copySourceIn(whole.tags()));
+    checkUnused();
+    var sourceState = run.readSource();
+    var volume = run.volume(sourceState);
+    var name = migration.marked(sourceState, volume.pool(), migration.source().name() + "-last-");
+    var last =
+        run.snapshot(
+            run.context().host(), sourceState, volume, name, new TreeSet<>(List.of(migration.tag())));
+    var before = copied.flatMap(sourceState::volume);
+    if (before.isEmpty() || differ(last, before.get())) {
+      throw new Busy(
+          ("%s was written to during the final transfer, so it has not moved; stop using"
+              + " it, then retry")
+              .formatted(migration.source().name()));
+    }
+    return last;
+  }
+
+  private boolean differ(Volume snapshot, Volume older) throws StorageSystemException {
+    return snapshot.sizeBytes() != older.sizeBytes()
+        || !run.context().system().delta(snapshot.uuid(), older.uuid()).isEmpty();
+  }
+
+  /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
+  /// clone with its origin.
+  private Volume draft(CopyTarget targetState, String copy, Volume old, Volume last)
+      throws StorageSystemException {
+    var tags = MigrationRun.userTags(old);
+    tags.add(migration.tag());
+    var clone = new Change.CreateClone(copy, migration.draftName(targetState), false, tags);
+    var draft = run.create(run.target(), clone, copy);
+    run.snapshot(
+        run.target(),
+        targetState.inventory(),
+        draft,
+        migration.marked(targetState.inventory(), draft.pool(), migration.settings().name() + "-first-"),
+        new TreeSet<>(List.of(migration.tag(), VolumeTags.sameAs(last.uuid()))));
+    return draft;
+  }
+
+  /// Runs the idempotent steps after the commit.
+  private Result conclude() throws StorageSystemException {
+    stages.accept(Stage.CONFIRMING);
+    run.activate(arrived(run.readTarget()));
+    var sourceState = run.readSource();
+    var old = migration.volumeIn(sourceState);
+    var last =
+        sourceState.snapshotsOf(migration.settings().volume()).stream()
+            .filter(one -> one.tags().contains(migration.tag()))
+            .findFirst();
+    if (old.isPresent()) {
+      checkUnused();
+      if (last.isEmpty() || differ(run.snapshot(sourceState), last.get())) {
+        throw writtenAfterCommit(sourceState.nameOf(old.get()));
+      }
+    }
+    stages.accept(Stage.CLEANING_UP);
+    var targetState = run.readTarget();
+    var volume = arrived(targetState);
+    var left = run.deleteSnapshotsAndCopies(targetState);
+    var unselecting =
+        run.context().configuration().policies().stream()
+            .filter(policy ->
+                !policy.id().equals(migration.id())
+                    && old.filter(was -> wasFor(policy, sourceState, was)).isPresent()
+                    && !ResolvedPolicy.of(policy)
+                        .volumes(run.target().name(), targetState.inventory())
+                        .contains(volume))
+            .map(PolicySettings::id)
+            .toList();
+    return new Result(
+        volume, old, last, transferredBytes, unselecting, left, sourceState, targetState.inventory());
+  }
+
+  /// The new volume may have been in use for days, if a finish was killed.
+  private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
+    return new StorageSystemException.Refused(
+        ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"
+            + " cancel the migration, which keeps both volumes")
+            .formatted(
+                migration.source().name(),
+                old,
+                isNewUntouched()
+                    ? "to transfer those writes, cancel the migration, delete the new"
+                        + " volume and migrate the old one again"
+                    : "the new volume may also have changed, so compare them before"
+                        + " deleting either"));
+  }
+
+  private boolean isNewUntouched() throws StorageSystemException {
+    var targetState = run.readTarget();
+    var volume = arrived(targetState);
+    var system = run.target().system();
+    var first =
+        targetState.inventory().snapshotsOf(volume.uuid()).stream()
+            .filter(one -> VolumeTags.sameAsIn(one.tags()).isPresent())
+            .findFirst();
+    if (first.isEmpty() || system.isInUse(volume.uuid())) {
+      return false;
+    }
+    var name = migration.marked(targetState.inventory(), volume.pool(), "lumeo-check-");
+    var now = run.snapshot(run.target(), targetState.inventory(), volume, name, new TreeSet<>());
+    try {
+      return system.delta(now.uuid(), first.get().uuid()).isEmpty();
+    } finally {
+      run.apply(run.target(), new Change.Delete(now.uuid()));
+    }
+  }
+
+  private Volume arrived(CopyTarget targetState) throws StorageSystemException {
+    return migration
+        .arrivedIn(targetState)
+        .orElseThrow(() ->
+            new StorageSystemException.Refused(
+                ("%s; the old volume may be out of date, so it is not transferred again;"
+                    + " cancel the migration, which keeps it")
+                    .formatted(run.goneSince())));
+  }
+
+  /// Whether a policy selected the volume under its former name.
+  private boolean wasFor(PolicySettings policy, Inventory sourceState, Volume old) {
+    var pools = VolumeSelection.poolNames(sourceState, old);
+    Predicate<VolumeSelector> matches =
+        selector ->
+            selector.matches(
+                run.context().name(), pools, migration.source().name().text(), old.tags());
+    return policy.volumes().stream().anyMatch(matches)
+        && policy.except().stream().noneMatch(matches);
+  }
+}

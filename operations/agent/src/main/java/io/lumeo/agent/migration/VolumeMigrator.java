@@ -1,0 +1,355 @@
+package io.lumeo.agent.migration;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.settings.CommandHook;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.MigrationSettings;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.copies.SectorSizes;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Starts, finishes and cancels migrations for the command line, REST and the console. A policy is
+/// removed last and under [all its locks][MigrationLocks], so an interrupted operation can be
+/// repeated and no scheduled run interferes.
+///
+/// @param progress also cancels waiting for a lock or for the writer
+public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeSource time, ProgressMonitor progress) {
+  /// The default snapshot schedule of a migration.
+  public static final String DEFAULT_SCHEDULE = "*/15 * * * *";
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /// The dependencies that differ between a command and a server.
+  public interface Environment {
+    /// Returns an editor for the current configuration.
+    ///
+    /// @throws IOException if the configuration or state cannot be accessed
+    PolicyEditor editor() throws IOException;
+
+    /// Edits the current configuration and waits until a running agent has loaded it.
+    ///
+    /// @param verb for the history: `add`
+    /// @throws StorageSystemException if the edit is rejected
+    /// @throws IOException if the configuration or state cannot be accessed
+    void edit(String verb, String policy, Edit edit) throws StorageSystemException, IOException;
+
+    /// Checks that [#edit] could write these files.
+    ///
+    /// @throws StorageSystemException if it could not
+    /// @throws IOException if the configuration or state cannot be accessed
+    void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException;
+
+    /// Opens a host without contacting it.
+    ///
+    /// @throws StorageSystemException if the host cannot be opened
+    /// @throws IOException if the configuration or state cannot be accessed
+    ManagedHost open(Configuration configuration, HostSettings host)
+        throws StorageSystemException, IOException;
+
+    /// The owner's guards of both hosts.
+    AdmissionCheck guards(Endpoints endpoints);
+
+    /// Runs audited work in the context of the source host.
+    ///
+    /// @throws StorageSystemException if the work fails
+    /// @throws IOException if the configuration or state cannot be accessed
+    /// @throws InterruptedException if the thread is interrupted
+    <T> T within(Endpoints endpoints, Work<RunContext, T> work)
+        throws StorageSystemException, IOException, InterruptedException;
+
+    /// Called when waiting for a lock starts.
+    default void waiting() {}
+  }
+
+  /// An edit of the policies.
+  @FunctionalInterface
+  public interface Edit {
+    /// Returns the edited files.
+    ///
+    /// @throws StorageSystemException if the edit is invalid
+    List<ConfigFileText> of(PolicyEditor editor) throws StorageSystemException;
+  }
+
+  /// Work with something that is open meanwhile.
+  @FunctionalInterface
+  public interface Work<S, T> {
+    /// Runs the work.
+    ///
+    /// @throws StorageSystemException if a storage operation fails
+    /// @throws IOException if the configuration or state cannot be accessed
+    /// @throws InterruptedException if the thread is interrupted
+    T with(S open) throws StorageSystemException, IOException, InterruptedException;
+  }
+
+  /// A migration with its two hosts.
+  public record Endpoints(
+      Configuration configuration, VolumeMigration migration, ManagedHost source, ManagedHost target) {
+    /// Opens both hosts without contacting them.
+    ///
+    /// @throws StorageSystemException if a host is unknown or cannot be opened
+    /// @throws IOException if the configuration or state cannot be accessed
+    public static Endpoints of(Environment environment, Configuration configuration, VolumeMigration migration)
+        throws StorageSystemException, IOException {
+      var from = migration.sourceHost(configuration);
+      var to = migration.targetHost(configuration);
+      var source = environment.open(configuration, from);
+      return new Endpoints(
+          configuration,
+          migration,
+          source,
+          to.equals(from) ? source : environment.open(configuration, to));
+    }
+
+    /// Reads the status from both hosts.
+    ///
+    /// @throws StorageSystemException if a host cannot be queried
+    public MigrationStatus status() throws StorageSystemException {
+      return MigrationStatus.of(migration, MigrationLag.of(migration, source, target));
+    }
+  }
+
+  /// Where a volume is to go.
+  ///
+  /// @param address how commands name the host, if it is not under `hosts`
+  /// @param pool empty for its only one
+  /// @param name of the new volume; null for that of the old
+  public record Target(
+      HostSettings host, Optional<String> address, Optional<String> pool, @Nullable String name) {}
+
+  /// A migration that was checked and is not yet in the configuration.
+  public record Proposal(Endpoints endpoints, Edit addition, List<String> warnings) {}
+
+  /// Validates a new migration without changing anything.
+  ///
+  /// @param names the resolver of the source host, under its configured name
+  /// @throws StorageSystemException if the migration could not finish
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public Proposal propose(
+      VolumeNameResolver names, String volume, Target target, String schedule, RandomGenerator random)
+      throws StorageSystemException, IOException, InterruptedException {
+    var editor = environment.editor();
+    var moving = IncompleteCopyValidator.check(names.volume(volume));
+    VolumeMigration.checkArrivalFinished(editor.configuration(), moving);
+    var id = VolumeMigration.newId(moving.name(), random);
+    var unlisted = target.address().map(_ -> VolumeMigration.ownHost(id, target.host()));
+    var host = environment.open(editor.configuration(), unlisted.orElse(target.host()));
+    var there = CopyTarget.on(host, target.pool());
+    MigrationRun.checkElsewhere(names.inventory(), moving, there);
+    var name = target.name() == null ? moving.name() : target.name();
+    var settings = new MigrationSettings(moving.uuid(), name, unlisted, target.address());
+    var title = "%s moves to %s".formatted(moving.name(), target.address().orElse(host.name()));
+    var selectors = List.of(PolicyEditor.selector(names, volume));
+    var wanted = new PolicyChange(selectors, schedule, null, title, null, Map.of(), null);
+    Edit addition = now -> now.addMigration(id, wanted, settings, host.name(), there.poolName());
+    var with = read(addition.of(editor));
+    var endpoints = Endpoints.of(environment, with, VolumeMigration.withId(with, id));
+    return run(
+        endpoints,
+        run -> {
+          run.check();
+          var sectors =
+              SectorSizes.of(endpoints.source().system(), moving, host.system(), there.pool().uuid());
+          return new Proposal(endpoints, addition, sectors.warnings());
+        });
+  }
+
+  private static Configuration read(List<ConfigFileText> sources) throws StorageSystemException {
+    return switch (new ConfigurationReader().read(sources)) {
+      case ConfigParseResult.Valid(var configuration) -> configuration;
+      case ConfigParseResult.Invalid(var errors) ->
+          throw new StorageSystemException.InvalidArgument(
+              "invalid configuration: %s".formatted(errors.getFirst()));
+    };
+  }
+
+  /// Checks that the policy can be added to the configuration.
+  ///
+  /// @throws StorageSystemException if it cannot
+  /// @throws IOException if the configuration or state cannot be accessed
+  public void checkAddable(Proposal proposal) throws StorageSystemException, IOException {
+    environment.checkWritable(proposal.addition().of(environment.editor()));
+  }
+
+  /// Adds the migration's policy to the configuration.
+  ///
+  /// @throws StorageSystemException if the edit is rejected
+  /// @throws IOException if the configuration or state cannot be accessed
+  public Endpoints start(Proposal proposal) throws StorageSystemException, IOException {
+    environment.edit("add", proposal.endpoints().migration().id(), proposal.addition());
+    return proposal.endpoints();
+  }
+
+  /// Takes a snapshot for the agent to transfer.
+  ///
+  /// @throws StorageSystemException if the snapshot cannot be created
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public void snapshot(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+    try (var _ = lock(endpoints, List.of(MigrationLocks.ofSnapshots(endpoints.migration())))) {
+      var _ = run(endpoints, MigrationRun::snapshot);
+    }
+  }
+
+  /// Takes a snapshot and transfers it.
+  ///
+  /// @return the bytes transferred
+  /// @throws StorageSystemException if the snapshot or transfer fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public long catchUp(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+    try (var _ = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
+      return run(endpoints, run -> run.catchUp(progress)).transferredBytes();
+    }
+  }
+
+  /// Checks the preconditions of [#finish] without changing anything.
+  ///
+  /// @param mayBeInUse whether the writer will be stopped or waited for
+  /// @throws StorageSystemException if a precondition fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public void validateFinish(Endpoints endpoints, boolean mayBeInUse)
+      throws StorageSystemException, IOException, InterruptedException {
+    checkRemovable(endpoints.migration());
+    run(
+        endpoints,
+        run -> {
+          new MigrationCutover(run, progress, _ -> {}).validate(mayBeInUse);
+          return endpoints;
+        });
+  }
+
+  /// Moves the volume permanently with [MigrationCutover#finish], and removes the policy.
+  ///
+  /// @param stages receives each stage as it starts
+  /// @throws StorageSystemException.PartiallyApplied with the new address, if only the removal failed
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public MovedVolume finish(
+      Endpoints endpoints, Optional<CommandHook> stop, Duration timeout, Consumer<MigrationCutover.Stage> stages)
+      throws StorageSystemException, IOException, InterruptedException {
+    try (var locks = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
+      checkRemovable(endpoints.migration());
+      var moved =
+          MovedVolume.of(
+              endpoints, run(endpoints, run -> new MigrationCutover(run, progress, stages).finish(stop, timeout)));
+      try {
+        remove(endpoints.migration(), locks);
+      } catch (StorageSystemException | IOException failure) {
+        throw new StorageSystemException.PartiallyApplied(
+            ("the volume has moved to %s, but its policy could not be removed: %s; then"
+                + " finish again")
+                .formatted(moved.volume(), failure.getMessage()),
+            failure);
+      }
+      return moved;
+    }
+  }
+
+  /// Cancels the migration with [MigrationRun#cancel], and removes the policy. A cutover that has
+  /// not fenced the volume yet aborts.
+  ///
+  /// @return messages about objects that remain
+  /// @throws StorageSystemException if the cleanup or removal fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
+  public List<String> cancel(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+    var migration = endpoints.migration();
+    try (var _ = lock(endpoints, List.of(MigrationLocks.ofCancelling(migration)))) {
+      checkRemovable(migration);
+      if (migration.policy().enabled()) { // the agent stops its copy
+        var id = migration.id();
+        environment.edit("pause", id, editor -> editor.change(id, PolicyChange.pause(true)));
+      }
+      try (var locks = lock(endpoints, MigrationLocks.all(migration))) {
+        var left = run(endpoints, MigrationRun::cancel);
+        remove(migration, locks);
+        return left;
+      }
+    }
+  }
+
+  /// Checks that the policy can be removed from the configuration.
+  ///
+  /// @throws StorageSystemException if it cannot
+  /// @throws IOException if the configuration or state cannot be accessed
+  public void checkRemovable(VolumeMigration migration) throws StorageSystemException, IOException {
+    environment.checkWritable(environment.editor().forceRemove(migration.id()));
+  }
+
+  private void remove(VolumeMigration migration, MigrationLocks locks)
+      throws StorageSystemException, IOException {
+    environment.edit("remove", migration.id(), editor -> editor.forceRemove(migration.id()));
+    locks.deleteLockFiles(migration);
+  }
+
+  /// @throws StorageSystemException.NotFound if the previous lock holder ended the migration
+  private MigrationLocks lock(Endpoints endpoints, List<String> names)
+      throws StorageSystemException, IOException, InterruptedException {
+    var locks = new MigrationLocks(endpoints.configuration());
+    try {
+      for (var name : names) {
+        if (!locks.add(name)) {
+          await(locks, name);
+        }
+      }
+      var _ = VolumeMigration.withId(environment.editor().configuration(), endpoints.migration().id());
+      return locks;
+    } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
+      locks.close();
+      throw e;
+    }
+  }
+
+  private void await(MigrationLocks locks, String name)
+      throws StorageSystemException, InterruptedException {
+    environment.waiting();
+    while (!locks.add(name)) {
+      if (progress.isCancelled()) {
+        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
+      }
+      time.newWakeup().await(POLL_INTERVAL);
+    }
+  }
+
+  /// The owner's limits judge the new volume beforehand, never halfway; what is mounted is not
+  /// renamed.
+  private <T> T run(Endpoints endpoints, Work<MigrationRun, T> work)
+      throws StorageSystemException, IOException, InterruptedException {
+    AdmissionCheck guards =
+        (system, change) ->
+            change instanceof Change.CreateVolume || change instanceof Change.Rename
+                ? environment.guards(endpoints).check(system, change)
+                : new AdmissionCheck.Allowed();
+    return environment.within(
+        endpoints,
+        context -> {
+          var changes = context.state().changes().guardedBy(guards);
+          return work.with(
+              new MigrationRun(endpoints.migration(), context, endpoints.target(), changes, author));
+        });
+  }
+}

@@ -1,0 +1,290 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.GrowthDecision;
+import io.lumeo.policies.GrowthInputs;
+import io.lumeo.policies.GrowthPolicy;
+import io.lumeo.policies.GrowthRule;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.SnapshotAdmissionChecker;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A pool, volume or snapshot store with its growth rule and current facts. Pure.
+///
+/// @param settings the rule that holds for it
+/// @param uuid of the pool or volume
+/// @param group the uuid of the pool whose free space it grows into
+public record AutoExtendCandidate(
+    GrowthSettings settings, GrowthRule rule, String uuid, String group, GrowthInputs facts) {
+
+  /// The default threshold for pool metadata.
+  private static final int METADATA_THRESHOLD_PERCENT = 70;
+
+  /// The metadata step when the pool's step is in bytes, which would be too large.
+  private static final SizeOrPercent METADATA_STEP = new SizeOrPercent.Percent(20);
+
+  /// The space that the LVM driver keeps free in a group for pool metadata, whatever the rule. It
+  /// would refuse a step into it.
+  private static final SizeOrPercent MIN_RESERVE = new SizeOrPercent.Percent(5);
+
+  /// The headroom of objects that take nothing from a volume group; their pool has its own rule.
+  private static final long NO_LIMIT_BYTES = 1L << 60;
+
+  /// All objects on a host that have a rule. The first matching rule applies.
+  public static List<AutoExtendCandidate> of(
+      String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
+    var finder = new Finder(host, inventory, settings, forecasts);
+    return Stream.concat(
+            inventory.pools().stream()
+                .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
+                .flatMap(finder::ofPool),
+            inventory.volumes().stream()
+                .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
+                .flatMap(finder::ofVolume))
+        .toList();
+  }
+
+  /// The space that extensions leave free in a volume group of the given size.
+  public static SizeOrPercent reserve(GrowthSettings settings, long groupBytes) {
+    return settings.reserve().toBytes(groupBytes) < MIN_RESERVE.toBytes(groupBytes)
+        ? MIN_RESERVE
+        : settings.reserve();
+  }
+
+  private static GrowthRule rule(GrowthSettings settings, long groupBytes) {
+    return new GrowthRule(
+        settings.mode(),
+        settings.thresholdPercent(),
+        settings.step(),
+        settings.maximumBytes().orElse(null),
+        settings.coolDown(),
+        reserve(settings, groupBytes),
+        settings.leadTime());
+  }
+
+  /// Only metadata may grow into the reserve, since a pool without it stops.
+  private static GrowthRule metadataRule(GrowthSettings settings) {
+    var own = settings.metadata();
+    var step = settings.step() instanceof SizeOrPercent.Percent percent ? percent : METADATA_STEP;
+    return new GrowthRule(
+        settings.mode(),
+        own.map(GrowthSettings.MetadataGrowth::thresholdPercent).orElse(METADATA_THRESHOLD_PERCENT),
+        own.map(GrowthSettings.MetadataGrowth::step).orElse(step),
+        own.flatMap(GrowthSettings.MetadataGrowth::maximumBytes).orElse(null),
+        settings.coolDown(),
+        new SizeOrPercent.Bytes(0),
+        settings.leadTime());
+  }
+
+  /// The display name: `vg0/thin metadata`.
+  public String name() {
+    return facts.name();
+  }
+
+  /// Decides whether to extend at `now`.
+  public GrowthDecision decide(Instant now) {
+    return GrowthPolicy.decide(facts, rule, now);
+  }
+
+  /// Decides as if the object were full, to check that it could grow.
+  public GrowthDecision decideWhenFull(Instant now) {
+    var full = new SpaceUsage(facts.usage().sizeBytes(), facts.usage().sizeBytes());
+    return GrowthPolicy.decide(with(full, facts.backingSpace(), null), rule, now);
+  }
+
+  /// The free bytes that the next step needs in the volume group, including the reserve; 0 if it
+  /// needs none or the rule has spare devices.
+  public long spaceForNextStep() {
+    return facts.backingSpace().sizeBytes() == NO_LIMIT_BYTES || !settings.spareDevices().isEmpty()
+        ? 0
+        : GrowthPolicy.bytesForNextStep(facts, rule);
+  }
+
+  /// Returns a copy with the time of the last extension and the spare devices.
+  AutoExtendCandidate withHistoryAndSpares(@Nullable Instant lastGrownAt, List<GrowthInputs.SpareDevice> spares) {
+    var headroom = facts.backingSpace();
+    var wider =
+        new GrowthInputs.BackingSpace(
+            headroom.sizeBytes(),
+            headroom.freeBytes(),
+            headroom.unitBytes(),
+            headroom.copies(),
+            headroom.spareMetadataBytes(),
+            spares);
+    return new AutoExtendCandidate(settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
+  }
+
+  private GrowthInputs with(SpaceUsage usage, GrowthInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
+    return new GrowthInputs(
+        facts.target(),
+        facts.name(),
+        facts.sizeBytes(),
+        usage,
+        facts.limitBytes(),
+        headroom,
+        lastGrownAt,
+        facts.fillBytesPerHour(),
+        facts.timeToFull(),
+        facts.autoExtend(),
+        facts.health(),
+        facts.obstacle());
+  }
+
+  /// The change that makes it `toBytes` large.
+  Change change(long toBytes) {
+    return switch (facts.target()) {
+      case POOL_DATA -> new Change.ExtendPoolData(uuid, toBytes);
+      case POOL_METADATA -> new Change.ExtendPoolMetadata(uuid, toBytes);
+      case SNAPSHOT_STORE -> new Change.ExtendSnapshotStore(uuid, toBytes);
+      case FILE_SYSTEM ->
+          new Change.ExtendVolume(
+              uuid,
+              toBytes,
+              growsFileSystem() ? Change.FileSystemResize.GROW : Change.FileSystemResize.LEAVE);
+    };
+  }
+
+  boolean growsFileSystem() {
+    return settings.target() instanceof GrowthSettings.VolumeTarget volumes
+        && volumes.fileSystem() == GrowthSettings.FileSystemAction.GROW;
+  }
+
+  /// The audit verb: `grow.pool-metadata`.
+  String verb() {
+    return "grow." + facts.target().name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /// Matches the objects of an inventory with rules, and gathers their facts.
+  private record Finder(
+      String host, Inventory inventory, List<GrowthSettings> rules, ForecastSource forecasts) {
+
+    Stream<AutoExtendCandidate> ofPool(Pool pool) {
+      var settings =
+          first(inventory.nameOf(pool), target -> target instanceof GrowthSettings.PoolTarget);
+      if (settings == null) {
+        return Stream.of();
+      }
+      var data = item(settings, pool, GrowthTarget.POOL_DATA, pool.data());
+      var metadata = pool.metadata();
+      return metadata == null
+          ? Stream.of(data)
+          : Stream.of(data, item(settings, pool, GrowthTarget.POOL_METADATA, metadata));
+    }
+
+    private AutoExtendCandidate item(GrowthSettings settings, Pool pool, GrowthTarget target, SpaceUsage usage) {
+      var group = inventory.rootPool(pool);
+      var isData = target == GrowthTarget.POOL_DATA;
+      // The spare for repairs is as large as the metadata.
+      var inGroup =
+          isData ? headroom(group, pool.layout(), 0) : headroom(group, RaidLayout.LINEAR, usage.sizeBytes());
+      return new AutoExtendCandidate(
+          settings,
+          isData ? AutoExtendCandidate.rule(settings, group.data().sizeBytes()) : metadataRule(settings),
+          pool.uuid(),
+          group.uuid(),
+          new GrowthInputs(
+              target,
+              inventory.nameOf(pool) + (isData ? " data" : " metadata"),
+              usage.sizeBytes(),
+              usage,
+              isData ? null : pool.traits().metadataLimitBytes(),
+              group.uuid().equals(pool.uuid()) ? unlimited(pool) : inGroup,
+              null,
+              fillRate(pool.uuid(), target),
+              forecasts.timeToFull(host, pool.uuid(), target).orElse(null),
+              pool.autoExtend(),
+              pool.health(),
+              null));
+    }
+
+    /// A classic snapshot's store grows, and any other volume with its file system.
+    Stream<AutoExtendCandidate> ofVolume(Volume volume) {
+      var name = inventory.nameOf(volume);
+      var isStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+      var settings =
+          first(
+              name,
+              target -> isStore ? target instanceof GrowthSettings.SnapshotStoreTarget : isFor(target, volume));
+      var fileSystem = volume.fileSystem();
+      var usage = isStore ? volume.data() : fileSystem == null ? null : fileSystem.usage();
+      var pool = inventory.pool(volume.pool()).orElse(null);
+      if (settings == null || usage == null || pool == null) {
+        return Stream.of();
+      }
+      var target = isStore ? GrowthTarget.SNAPSHOT_STORE : GrowthTarget.FILE_SYSTEM;
+      var group = inventory.rootPool(pool);
+      var headroom = pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0);
+      // The exception table comes on top of the origin's size.
+      Long storeLimit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.unitBytes();
+      var facts =
+          new GrowthInputs(
+              target,
+              isStore ? name + " store" : name,
+              isStore ? usage.sizeBytes() : volume.sizeBytes(),
+              usage,
+              isStore ? storeLimit : null,
+              headroom,
+              null,
+              fillRate(volume.uuid(), target),
+              forecasts.timeToFull(host, volume.uuid(), target).orElse(null),
+              null,
+              volume.health(),
+              isStore ? null : SnapshotAdmissionChecker.obstacleToGrowth(inventory, volume));
+      var rule = AutoExtendCandidate.rule(settings, headroom.sizeBytes());
+      return Stream.of(new AutoExtendCandidate(settings, rule, volume.uuid(), group.uuid(), facts));
+    }
+
+    private @Nullable GrowthSettings first(String name, Predicate<GrowthSettings.Target> kind) {
+      return rules.stream()
+          .filter(rule -> rule.host().matches(host))
+          .filter(rule -> kind.test(rule.target()) && rule.target().glob().matchesPath(name))
+          .findFirst()
+          .orElse(null);
+    }
+
+    private static boolean isFor(GrowthSettings.Target target, Volume volume) {
+      return target instanceof GrowthSettings.VolumeTarget volumes
+          && (volumes.mountPoint().isEmpty()
+              || (volume.fileSystem() != null
+                  && volumes
+                      .mountPoint()
+                      .get()
+                      .toString()
+                      .equals(volume.fileSystem().mountPoint())));
+    }
+
+    private @Nullable Long fillRate(String uuid, GrowthTarget target) {
+      return forecasts.fillBytesPerHour(host, uuid, target).stream().boxed().findAny().orElse(null);
+    }
+
+    /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
+    private static GrowthInputs.BackingSpace headroom(Pool group, RaidLayout layout, long spareMetadataBytes) {
+      return new GrowthInputs.BackingSpace(
+          group.data().sizeBytes(),
+          group.data().freeBytes(),
+          group.unitBytes() * layout.stripes(),
+          layout.copies(),
+          spareMetadataBytes,
+          List.of());
+    }
+
+    private static GrowthInputs.BackingSpace unlimited(Pool pool) {
+      return new GrowthInputs.BackingSpace(
+          NO_LIMIT_BYTES, NO_LIMIT_BYTES, pool.unitBytes(), 1, 0, List.of());
+    }
+  }
+}

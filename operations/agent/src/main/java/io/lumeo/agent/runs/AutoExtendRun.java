@@ -1,0 +1,345 @@
+package io.lumeo.agent.runs;
+
+import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
+import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
+import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
+import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
+
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.audit.AuditIndex;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.policies.GrowthDecision;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Extends the pools, volumes and snapshot stores of one host before they are full, by the rules of
+/// the configuration. For one thread.
+///
+/// It runs at every poll. So an obstacle is recorded when it is first met and then once an hour,
+/// and a failed extension is tried again after a pause that doubles.
+public final class AutoExtendRun {
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
+
+  /// A file system smaller than its volume by more than this part suggests an interrupted growth.
+  /// File system overhead is less than that.
+  private static final int SUSPICIOUS_PART = 10;
+
+  private static final String DELEGATE = "grow.delegate";
+
+  /// The problem kinds of growth.
+  private static final Set<ProblemCode> CODES =
+      Set.of(EXTENSION_FAILED, GROUP_CANNOT_EXTEND, POOL_NOT_MONITORED, AUTO_EXTEND_BEYOND_LIMIT);
+
+  private final RunContext context;
+  private final Backoff backoff;
+  private final SpareDeviceSelector spares;
+  private final HourlyRateLimiter recorded = new HourlyRateLimiter();
+  private final HourlyRateLimiter suspected = new HourlyRateLimiter();
+
+  /// Limits how often self-extension is configured, by the pool's uuid.
+  private final HourlyRateLimiter configured = new HourlyRateLimiter();
+
+  /// The uuids of the stores that are known to be left to their system.
+  private final Set<String> left = new HashSet<>();
+
+  /// Volumes whose file system could not be grown yet.
+  private final Set<String> halfGrown = new HashSet<>();
+
+  /// The report and start of the current or last run.
+  private RunReport report = new RunReport();
+
+  private Instant now = Instant.EPOCH;
+
+  /// How many objects that run refused to extend despite enough free space.
+  private int forbidden;
+
+  public AutoExtendRun(RunContext context) {
+    this.context = context;
+    this.backoff = new Backoff(context.state().time(), MAX_BACKOFF);
+    this.spares = new SpareDeviceSelector(context.host());
+  }
+
+  /// Extends everything that has to grow.
+  ///
+  /// @param inventory with the latest usage
+  /// @throws IOException if something cannot be recorded; it is not done then
+  public RunReport run(Inventory inventory) throws IOException, InterruptedException {
+    report = new RunReport();
+    now = context.now();
+    forbidden = 0;
+    var items = items(inventory, context.configuration().growth());
+    for (var item : items) {
+      if (!backoff.pause(item.name()).isPositive()) {
+        run(item, inventory);
+      }
+    }
+    // A snapshot that could not be extended has been deleted, or a rule taken away.
+    var names = items.stream().map(AutoExtendCandidate::name).collect(Collectors.toSet());
+    context.state().problems().clearMissing(context.name(), CODES, names);
+    return report;
+  }
+
+  /// Whether growth in the last run was blocked only by lack of space, which is worth more frequent
+  /// polls. Growth that a rule forbids does not count.
+  public boolean isWaiting() {
+    return report.lines().size() > forbidden;
+  }
+
+  private List<AutoExtendCandidate> items(Inventory inventory, List<GrowthSettings> rules) {
+    return AutoExtendCandidate.of(context.name(), inventory, rules, context.forecasts());
+  }
+
+  private void run(AutoExtendCandidate item, Inventory inventory) throws IOException, InterruptedException {
+    var polled = item.decide(now);
+    if (polled instanceof GrowthDecision.NoAction || polled instanceof GrowthDecision.Delegated) {
+      execute(item, polled);
+      return;
+    }
+    var current = inventory;
+    var found = Optional.of(item);
+    if (!context.isDry()
+        && (report.mayHaveChanged() || !(polled instanceof GrowthDecision.Blocked))) {
+      // A poll has only the usage. The volume group's free space may be minutes old, and
+      // auto-extend may have been enabled since.
+      try {
+        current = context.system().inventory();
+        found = reload(item, current);
+      } catch (StorageSystemException failure) {
+        if (report.mayHaveChanged()) {
+          report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
+          return;
+        }
+        // Continue with the poll's figures: the plan then records what is wrong.
+      }
+    }
+    if (found.isPresent()) {
+      var lastGrownAt = lastDone(item, item.verb()).map(AuditRecord::time).orElse(null);
+      var decision =
+          item.settings().spareDevices().isEmpty()
+              ? found.get().withHistoryAndSpares(lastGrownAt, List.of()).decide(now)
+              : spares.decide(found.get(), current, lastGrownAt, now);
+      execute(found.get(), decision);
+    }
+  }
+
+  private Optional<AutoExtendCandidate> reload(AutoExtendCandidate item, Inventory inventory) {
+    return items(inventory, List.of(item.settings())).stream()
+        .filter(other -> other.name().equals(item.name()))
+        .findFirst();
+  }
+
+  private Optional<AuditRecord> lastDone(AutoExtendCandidate item, String verb) {
+    var query =
+        new AuditQuery(
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(verb),
+            Optional.of(item.uuid()),
+            Optional.of(AuditResult.DONE),
+            1);
+    return AuditIndex.view(context.state().database()).find(query).stream().findFirst();
+  }
+
+  private void execute(AutoExtendCandidate item, GrowthDecision decision) throws IOException {
+    switch (decision) {
+      case GrowthDecision.NoAction _ -> {
+        context.resolve(POOL_NOT_MONITORED, item.name());
+        context.resolve(AUTO_EXTEND_BEYOND_LIMIT, item.name());
+        backoff.succeeded(item.name());
+        recorded.reset(item.name());
+        context.report(GROUP_CANNOT_EXTEND, item.name(), lowSpaceWarning(item));
+        finishFileSystem(item);
+        if (!halfGrown.contains(item.name())) {
+          context.resolve(EXTENSION_FAILED, item.name());
+        }
+      }
+      case GrowthDecision.Grow grow -> extend(item, grow);
+      case GrowthDecision.AddDevices add -> addDevices(item, add);
+      case GrowthDecision.Blocked blocked -> blocked(item, blocked);
+      case GrowthDecision.Delegated delegated -> delegated(item, delegated);
+    }
+  }
+
+  /// A volume is not extended until its file system fills it. Otherwise one that cannot grow would
+  /// use up the group step by step.
+  private void extend(AutoExtendCandidate item, GrowthDecision.Grow grow) throws IOException {
+    if (item.growsFileSystem() && !isFilled(item)) {
+      var reason =
+          "%s; the file system must fill %s before the volume is extended"
+              .formatted(grow.reason(), item.name());
+      act(item, new Change.GrowFileSystem(item.uuid()), reason);
+    } else {
+      act(item, item.change(grow.toBytes()), grow.reason());
+    }
+  }
+
+  /// Whether its file system is known to fill a volume.
+  private boolean isFilled(AutoExtendCandidate item) {
+    try {
+      return context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
+    } catch (StorageSystemException unknown) {
+      return false; // the attempt to let it grow says why, in the record too
+    }
+  }
+
+  /// Makes a change, reports a failure as a problem, and returns whether it succeeded.
+  private boolean act(AutoExtendCandidate item, Change change, String reason) throws IOException {
+    var result = attempt(item, item.verb(), change, reason);
+    var failure = result.isSuccess() ? null : "%s; %s".formatted(reason, result.message());
+    context.report(EXTENSION_FAILED, item.name(), failure);
+    return result.isSuccess();
+  }
+
+  private ActionResult attempt(AutoExtendCandidate item, String verb, Change change, String reason)
+      throws IOException {
+    var result = report.add(item.name(), context.attempt(intent(item, verb), change, reason));
+    if (result.isSuccess()) {
+      backoff.succeeded(item.name());
+    } else {
+      backoff.failed(item.name(), result.message());
+    }
+    return result;
+  }
+
+  private AuditIntent intent(AutoExtendCandidate item, String verb) {
+    var actor = "growth:" + item.settings().name();
+    return new AuditIntent(actor, "poll", verb, context.name(), List.of(item.uuid()), item.name());
+  }
+
+  /// Gives the group its spare devices, and decides again with what the host has then.
+  private void addDevices(AutoExtendCandidate item, GrowthDecision.AddDevices add) throws IOException {
+    if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
+        || context.isDry()) {
+      return;
+    }
+    try {
+      var reload = reload(item, context.system().inventory());
+      if (reload.isPresent() && reload.get().decide(now) instanceof GrowthDecision.Grow grow) {
+        extend(reload.get(), grow);
+      }
+    } catch (StorageSystemException failure) {
+      report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
+    }
+  }
+
+  private void blocked(AutoExtendCandidate item, GrowthDecision.Blocked blocked) throws IOException {
+    forbidden += blocked.missingBytes() == 0 ? 1 : 0;
+    var help = blocked.suggestions();
+    var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
+    context.report(EXTENSION_FAILED, item.name(), reason);
+    refuse(item, reason);
+    report.add(item.name(), new ActionResult.Refused(reason));
+  }
+
+  private void refuse(AutoExtendCandidate item, String reason) throws IOException {
+    if (recorded.tryAcquire(item.name(), now)) {
+      context.refuse(intent(item, item.verb()), reason);
+    }
+  }
+
+  /// Configures the system's own extension, then only monitors it.
+  private void delegated(AutoExtendCandidate item, GrowthDecision.Delegated delegated) throws IOException {
+    // The system extends it now, so Lumeo's earlier failure no longer matters.
+    context.resolve(EXTENSION_FAILED, item.name());
+    context.resolve(GROUP_CANNOT_EXTEND, item.name());
+    if (item.facts().target() == GrowthTarget.SNAPSHOT_STORE) {
+      // Nothing to configure or check, so this is recorded once.
+      if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
+        context.state().changes().skip(intent(item, DELEGATE), delegated.reason());
+      }
+      return;
+    }
+    // If the setting did not take effect, repeat it, but not at every poll.
+    if (delegated.settingsToApply() != null && configured.tryAcquire(item.uuid(), now)) {
+      configureAutoExtend(item, delegated, delegated.settingsToApply());
+      return;
+    }
+    if (configured.wasAcquiredAt(item.uuid(), now)) {
+      return; // what is known of its pool is from before it was told
+    }
+    context.report(POOL_NOT_MONITORED, item.name(), describeProblems(delegated, delegated.warnings()));
+    context.report(AUTO_EXTEND_BEYOND_LIMIT, item.name(), describeProblems(delegated, delegated.exceededLimits()));
+    var wrong =
+        describeProblems(
+            delegated,
+            Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream()).toList());
+    if (wrong == null) {
+      recorded.reset(item.name());
+    } else {
+      refuse(item, wrong);
+    }
+  }
+
+  private void configureAutoExtend(AutoExtendCandidate item, GrowthDecision.Delegated delegated, Pool.AutoExtendRule rule)
+      throws IOException {
+    var reason =
+        "delegated to the storage system, which extends it by %d %% when it is %d %% full"
+            .formatted(rule.stepPercent(), rule.thresholdPercent());
+    var result = attempt(item, DELEGATE, new Change.SetAutoExtend(item.uuid(), rule), reason);
+    if (result.isSuccess()) {
+      context.resolve(POOL_NOT_MONITORED, item.name());
+    } else {
+      configured.reset(item.uuid()); // it is told again after the backoff
+      context.report(POOL_NOT_MONITORED, item.name(), describeProblems(delegated, List.of(result.message())));
+    }
+  }
+
+  private static @Nullable String describeProblems(GrowthDecision.Delegated delegated, List<String> wrong) {
+    return wrong.isEmpty()
+        ? null
+        : "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));
+  }
+
+  /// An early warning that the next step would not fit, or null.
+  private @Nullable String lowSpaceWarning(AutoExtendCandidate item) {
+    return item.decideWhenFull(now) instanceof GrowthDecision.Blocked blocked
+            && blocked.missingBytes() > 0
+            && item.settings().spareDevices().isEmpty()
+        ? "when %s is full it cannot grow: %s"
+            .formatted(item.name(), String.join(", or ", blocked.suggestions()))
+        : null;
+  }
+
+  /// Finishes the growth of a volume that is larger than its file system.
+  private void finishFileSystem(AutoExtendCandidate item) throws IOException {
+    var gap = item.facts().sizeBytes() - item.facts().usage().sizeBytes();
+    if (!item.growsFileSystem() || gap <= item.facts().sizeBytes() / SUSPICIOUS_PART) {
+      halfGrown.remove(item.name());
+      return;
+    }
+    if (!suspected.tryAcquire(item.name(), now)) {
+      return;
+    }
+    var reason = item.name() + " is larger than its file system";
+    var change = new Change.GrowFileSystem(item.uuid());
+    halfGrown.add(item.name());
+    try {
+      if (context.system().plan(change).isEmpty() || act(item, change, reason)) {
+        halfGrown.remove(item.name());
+      }
+    } catch (StorageSystemException failure) {
+      context.report(
+          EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
+    }
+  }
+}

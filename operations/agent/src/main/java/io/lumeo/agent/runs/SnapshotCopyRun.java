@@ -1,0 +1,290 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyComparer;
+import io.lumeo.copies.CopyPreview;
+import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SectorSizes;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
+/// between the copy's intent and outcome lines.
+///
+/// @param author who wants the copies
+public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, ChangeAuthor author) {
+  private static final String VERB = "snapshot.copy";
+  private static final int MAX_HOLDER_LENGTH = 64;
+
+  /// A requested copy.
+  ///
+  /// @param name of the snapshot, for people: `vg0/home-monday`
+  public record Job(ManagedHost from, String name, CopyTarget to, SnapshotCopyRequest request) {
+
+    /// A copy of a snapshot.
+    ///
+    /// @param inventory of the host that has it
+    /// @param called what the copy is to be called
+    /// @param tags what it is to carry
+    /// @param holder in whose name the snapshot is held until the next one is copied
+    /// @throws Refused if it would lie beside the snapshot
+    public static Job of(
+        ManagedHost from,
+        Inventory inventory,
+        Volume snapshot,
+        CopyTarget to,
+        String called,
+        SortedSet<String> tags,
+        String holder)
+        throws Refused {
+      var name = inventory.distinctNameOf(snapshot);
+      if (snapshot.pool().equals(to.pool().uuid())) {
+        throw new Refused(
+            ("%s is already in that pool, so a copy there would not protect it; choose"
+                + " another pool")
+                .formatted(name));
+      }
+      var all = SnapshotTags.withCreationTags(tags, called, true);
+      all.add(VolumeTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
+      return new Job(
+          from, name, to, new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
+    }
+
+    private static String volumeOf(Inventory inventory, Volume snapshot) {
+      var path = inventory.nameOf(snapshot);
+      return path.substring(0, path.lastIndexOf('/') + 1)
+          + SnapshotCopier.volumeName(inventory, snapshot);
+    }
+
+    /// `VOLUME@SNAPSHOT` of the copy that this job has made.
+    public String nameOf(CopyResult copied) {
+      return VolumeTags.copiedVolumeIn(request.tags()).orElseThrow() + "@" + copied.name();
+    }
+
+    private String title() {
+      return "%s to %s".formatted(name, to.host().name());
+    }
+  }
+
+  /// The name of the hold on the last snapshot that was copied to a destination by hand.
+  public static String holder(String destination) {
+    var holder = "copy-to-" + destination.replaceAll("[^A-Za-z0-9_+.-]", "_");
+    return holder.substring(0, Math.min(holder.length(), MAX_HOLDER_LENGTH));
+  }
+
+  /// Validates and estimates a copy without transferring anything.
+  ///
+  /// @throws StorageSystemException if the copy would be rejected
+  /// @throws IOException if the audit log cannot be written
+  public CopyPreview dryRun(Job job) throws StorageSystemException, IOException {
+    checkReadable(job);
+    var proposal = copier(job).dryRun(job.request());
+    recorder.recordEvent(
+        intent(job.from(), job.request().snapshot()),
+        AuditResult.DRY_RUN,
+        "%s: %s".formatted(job.title(), summarize(proposal)));
+    return proposal;
+  }
+
+  /// Describes a proposed copy, to follow the word "would".
+  public static String summarize(CopyPreview proposal) {
+    var bytes = HumanFormat.bytes(proposal.delta().bytes());
+    if (proposal.existing().isPresent()) {
+      return "change nothing: the copy already exists";
+    }
+    return proposal
+            .base()
+            .map(base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
+            .orElse("transfer %s, a full copy".formatted(bytes))
+        + (proposal.resumable().isPresent() ? ", minus the data already transferred" : "");
+  }
+
+  /// Describes a completed copy.
+  public static String summarize(Job job, CopyResult copied) {
+    var place =
+        "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
+    var bytes = HumanFormat.bytes(copied.transferredBytes());
+    var outcome =
+        copied.unchanged()
+            ? "unchanged: already %s".formatted(place)
+            : copied
+                .base()
+                .map(base -> "%s: %s transferred, incremental from %s".formatted(place, bytes, base))
+                .orElse("%s: %s transferred, a full copy".formatted(place, bytes));
+    return outcome + suffix(copied.warnings());
+  }
+
+  /// Warnings, formatted to follow a description.
+  public static String suffix(List<String> warnings) {
+    return warnings.stream().map("; warning: %s"::formatted).collect(Collectors.joining());
+  }
+
+  /// The warnings of a dry run, formatted to follow its description.
+  ///
+  /// @throws StorageSystemException if a host cannot be queried
+  public static String planWarnings(ManagedHost from, Volume volume, CopyTarget to)
+      throws StorageSystemException {
+    return suffix(
+        SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
+  }
+
+  /// Copies a snapshot, or resumes its copy.
+  ///
+  /// @throws StorageSystemException if it cannot be, with what to do; the next attempt goes on from there
+  /// @throws IOException if it cannot be recorded
+  public CopyResult copy(Job job, ProgressMonitor progress) throws StorageSystemException, IOException {
+    return recorded(
+        job.from(),
+        job.request().snapshot(),
+        job.title(),
+        () -> {
+          checkReadable(job);
+          return copier(job).copy(job.request(), progress);
+        },
+        copied -> "%s %s".formatted(job.name(), summarize(job, copied)));
+  }
+
+  /// Compares the copies of a volume's snapshots with their sources in full; see [SnapshotCopyComparer].
+  ///
+  /// @param named the volume, or a snapshot that must be among those compared
+  /// @param name what messages call it
+  /// @return a description of the result, if all copies are equal
+  /// @throws StorageSystemException.Damaged if a copy differs
+  /// @throws StorageSystemException.NotFound if there is nothing to compare
+  /// @throws IOException if it cannot be recorded
+  public String compare(ManagedHost from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
+      throws StorageSystemException, IOException {
+    checkReadable(from);
+    checkReadable(to.host());
+    if (named.pool().equals(to.pool().uuid())) {
+      throw new Refused(
+          "%s is in that pool itself; name the pool that holds its copies".formatted(name));
+    }
+    var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
+    var comparer = new SnapshotCopyComparer(from.system(), to.host().system(), applier());
+    return recorded(
+        new AuditIntent(
+            author.actor(), author.source(), "snapshot.compare", from.name(), List.of(origin)),
+        "compare-" + origin,
+        name,
+        () -> describe(comparer.compare(origin, to.pool().uuid(), progress), named, name, to),
+        Function.identity());
+  }
+
+  private static String describe(
+      List<SnapshotCopyComparer.Result> results, Volume named, String name, CopyTarget to)
+      throws StorageSystemException {
+
+    var different =
+        results.stream()
+            .filter(result -> !result.equal())
+            .map(result -> to.inventory().distinctNameOf(result.pair().copy()))
+            .toList();
+    if (!different.isEmpty()) {
+      throw new StorageSystemException.Damaged(divergence(to, different));
+    }
+    if (results.stream()
+        .noneMatch(result ->
+            !named.isSnapshot() || result.pair().snapshot().uuid().equals(named.uuid()))) {
+      throw new StorageSystemException.NotFound(
+          "%s has no complete copy of %s whose source snapshot still exists; copy a snapshot first"
+              .formatted(to.host().name(), name));
+    }
+    return "every copy on %s equals its source (%d compared)"
+        .formatted(to.host().name(), results.size());
+  }
+
+  static String divergence(CopyTarget to, List<String> copies) {
+    return "these copies on %s differ from their source snapshots: %s; check which side changed, copy again, and delete the diverged copies"
+        .formatted(to.host().name(), String.join(", ", copies));
+  }
+
+  /// The transfer of a snapshot.
+  @FunctionalInterface
+  public interface Work<T> {
+    /// Runs the transfer.
+    ///
+    /// @throws StorageSystemException if it fails
+    T run() throws StorageSystemException;
+  }
+
+  /// Runs a transfer between its intent and outcome entries in the audit log.
+  ///
+  /// @param snapshot the snapshot's UUID
+  /// @param title describes the source and destination
+  /// @param outcome describes the result
+  /// @throws StorageSystemException if the transfer fails
+  /// @throws IOException if the audit log cannot be written
+  public <T> T recorded(
+      ManagedHost host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
+      throws StorageSystemException, IOException {
+    return recorded(intent(host, snapshot), "copy-" + snapshot, title, work, outcome);
+  }
+
+  private <T> T recorded(
+      AuditIntent intent, String key, String title, Work<T> work, Function<T, String> outcome)
+      throws StorageSystemException, IOException {
+    var open = recorder.beginRead(intent, key, title);
+    try {
+      var done = work.run();
+      recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
+      return done;
+    } catch (StorageSystemException failure) {
+      var result = ActionResult.notStarted(failure).auditResult();
+      recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
+      throw failure;
+    } catch (RuntimeException bug) {
+      recorder.endRead(open, AuditResult.FAILED, "%s: %s".formatted(title, bug));
+      throw bug;
+    }
+  }
+
+  /// Makes changes in the author's name.
+  public SnapshotCopier.ChangeApplier applier() {
+    return (system, change) -> changes.change(system, author, change);
+  }
+
+  private AuditIntent intent(ManagedHost host, String snapshot) {
+    return new AuditIntent(author.actor(), author.source(), VERB, host.name(), List.of(snapshot));
+  }
+
+  private SnapshotCopier copier(Job job) {
+    return new SnapshotCopier(job.from().system(), job.to().host().system(), applier());
+  }
+
+  private static void checkReadable(Job job) throws Refused {
+    checkReadable(job.from());
+    checkReadable(job.to().host());
+  }
+
+  /// Checks that this process can read a host's volumes.
+  ///
+  /// @throws Refused if access goes through the root helper
+  public static void checkReadable(ManagedHost host) throws Refused {
+    if (host.throughHelper()) {
+      throw new Refused(
+          ("cannot read the volumes of %s: this process is not root, and the root helper"
+              + " does not expose volume contents; run it as root, or connect by ssh")
+              .formatted(host.name()));
+    }
+  }
+}

@@ -1,0 +1,434 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.migration.VolumeMigration;
+import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.agent.process.WatchdogHeartbeat;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.policies.RetentionPlanner;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Replicates one host's snapshots to other hosts by policy, one at a time, and cleans up what
+/// copying no longer needs. For one thread.
+///
+/// It keeps no record of what was copied: each round compares both hosts, so missed, interrupted
+/// and deleted copies are all made up for alike.
+public final class SnapshotReplicator {
+  private static final System.Logger LOG = System.getLogger(SnapshotReplicator.class.getName());
+
+  /// The backoff key for an unreachable destination.
+  private static final String DESTINATION = "";
+
+  private static final int ATTEMPTS_IN_A_ROW = 3;
+  private static final Duration MAX_BACKOFF = Duration.ofHours(1);
+
+  private static final Instant NEVER = Instant.EPOCH;
+
+  private final RunContext context;
+  private final Function<String, Optional<ManagedHost>> hosts;
+
+  /// By the id of the copies, and for each by volume.
+  private final Map<String, Backoff> attempts = new HashMap<>();
+
+  /// Whether anything was copied at all up to a time that [#round] has noted.
+  static boolean isReached(Instant upTo) {
+    return !upTo.equals(NEVER);
+  }
+
+  /// @param context of the host that has the snapshots
+  /// @param hosts finds a currently managed host by its name
+  public SnapshotReplicator(RunContext context, Function<String, Optional<ManagedHost>> hosts) {
+    this.context = context;
+    this.hosts = hosts;
+  }
+
+  /// Copies the oldest missing snapshot of each volume to each destination.
+  ///
+  /// @return when to look again: at once if more is missing
+  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws IOException if something cannot be recorded
+  public Instant round() throws StorageSystemException, IOException {
+    return round(context.system().basicInventory());
+  }
+
+  /// Runs a round with a given inventory.
+  ///
+  /// @param here a fresh inventory of the source host
+  /// @throws StorageSystemException if a host cannot be queried
+  /// @throws IOException if the audit log cannot be written
+  public Instant round(Inventory here) throws StorageSystemException, IOException {
+    var rules = context.configuration();
+    releaseObsoleteHolds(rules, here);
+    removeAbandonedCopies(rules, here);
+    attempts.keySet().retainAll(rules.policyIds());
+    var next = Instant.MAX;
+    var wanted = new HashSet<String>();
+    for (var policy : rules.policies()) {
+      for (var copies : policy.copies()) {
+        wanted.add(copies.id());
+        if (policy.enabled() && !context.isStopping()) {
+          var nextCheck = new Route(policy, copies, here).run();
+          next = nextCheck.isBefore(next) ? nextCheck : next;
+        }
+      }
+    }
+    context.state().problems().clearMissing(context.name(), Set.of(ProblemCode.COPY_FAILED), wanted);
+    return next;
+  }
+
+  // --- what is no longer wanted
+
+  /// The last copied snapshot is held as the base of the next copy. If none will come, nothing else
+  /// would release it.
+  private void releaseObsoleteHolds(Configuration rules, Inventory here) throws IOException {
+    var wanted = rules.policyIds();
+    for (var snapshot : VolumeSelection.snapshotVolumes(here).toList()) {
+      var run = SnapshotTags.run(snapshot.tags()); // none of another installation's
+      if (run != null) {
+        for (var holder : VolumeSelection.facts(snapshot).holds()) {
+          if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
+            release(
+                snapshot, holder, "policy %s is no longer copied there".formatted(run.policy()));
+          }
+        }
+      }
+    }
+  }
+
+  private void release(Volume snapshot, String holder, String reason) throws IOException {
+    context.attempt(
+        context.intent(actor(holder), "snapshot.release", snapshot.uuid()),
+        new Change.SetTags(
+            snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(VolumeTags.hold(holder)))),
+        "%s is no longer held by %s: %s".formatted(snapshot.name(), holder, reason));
+  }
+
+  private static String actor(String copies) {
+    return "policy:" + copies;
+  }
+
+  /// Removes partial copies on this host that will never be completed.
+  private void removeAbandonedCopies(Configuration rules, Inventory here) throws IOException {
+    var ids = rules.policyIds();
+    var names = rules.hosts().stream().map(HostSettings::name).toList();
+    for (var copy : here.volumes()) {
+      var run = SnapshotTags.run(copy.tags());
+      if (run != null
+          && VolumeTags.isIncompleteCopy(copy.tags())
+          && !(ids.contains(run.policy())
+              && names.stream().anyMatch(name -> SnapshotTags.isFrom(name, copy.tags())))) {
+        remove(context.host(), run.policy(), copy, "will never be completed");
+      }
+    }
+  }
+
+  private void remove(ManagedHost from, String copies, Volume partial, String reason)
+      throws IOException {
+    var intent = AuditIntent.scheduled(actor(copies), "trash.purge", from.name(), partial.uuid());
+    var message = "%s is a partial copy and %s".formatted(partial.name(), reason);
+    context
+        .state()
+        .changes()
+        .attempt(from.system(), intent, new Change.Purge(partial.uuid()), message, ProgressMonitor.none());
+  }
+
+  // --- what is missing
+
+  /// The replication of one policy to one destination.
+  private final class Route {
+    private final ResolvedPolicy policy;
+    private final CopySettings settings;
+    private final ResolvedPolicy copies;
+    private final Backoff attempts;
+    private final Inventory here;
+    private List<String> problems = List.of();
+
+    Route(PolicySettings policy, CopySettings settings, Inventory here) {
+      this.policy = ResolvedPolicy.of(policy);
+      this.settings = settings;
+      this.copies = ResolvedPolicy.of(policy.of(settings));
+      this.attempts =
+          SnapshotReplicator.this.attempts.computeIfAbsent(
+              settings.id(), _ -> new Backoff(context.state().time(), MAX_BACKOFF));
+      this.here = here;
+    }
+
+    /// @return when to look again
+    Instant run() throws IOException {
+      if (ReplicationBacklog.policySnapshots(policy, here).isEmpty()) {
+        attempts.keepOnly(Set.of());
+        reportProblems();
+        return Instant.MAX;
+      }
+      if (context.history().firstSeen(RecurringTask.copy(copies.id()), context.name()).isEmpty()) {
+        recordProgress(Optional.empty()); // otherwise a host that is never reached would raise no alert
+      }
+      var pause = attempts.pause(DESTINATION);
+      if (!pause.isPositive()) {
+        try {
+          var next = copyUnlessLocked();
+          attempts.succeeded(DESTINATION);
+          reportProblems();
+          return next;
+        } catch (StorageSystemException failure) {
+          attempts.failed(DESTINATION, failure.getMessage());
+          reportProblems();
+        }
+      }
+      return context.now().plus(attempts.pause(DESTINATION));
+    }
+
+    /// Skips a migration that is being transferred or finished manually. An interrupted cutover is
+    /// left to the next one, since it may have deleted the copies already.
+    private Instant copyUnlessLocked() throws StorageSystemException, IOException {
+      var migration = VolumeMigration.of(policy.settings()).orElse(null);
+      if (migration == null) {
+        return copyOldest(resolveTarget());
+      }
+      var name = MigrationLocks.ofCopying(migration);
+      try (var lock = MigrationLocks.tryAcquire(context, migration, name).orElse(null)) {
+        if (lock == null || migration.isFenced(here)) {
+          return context.now().plus(MigrationLocks.RETRY);
+        }
+        if (migration.settings().host().isPresent()) {
+          maintainTarget(resolveTarget().host());
+        }
+        return copyOldest(resolveTarget());
+      }
+    }
+
+    /// No loop recovers the plans of a migration's own host, or empties its trash.
+    private void maintainTarget(ManagedHost target) throws StorageSystemException, IOException {
+      new PlanRecovery(target, context.state()).recoverAsGuest();
+      var seen = target.system().basicInventory();
+      for (var copy : RetentionRun.modified(copies, seen)) {
+        new RetentionRun(context).release(target, copy);
+      }
+      var plan =
+          RetentionRun.plan(copies, seen, Set.of(), context.now(), context.clockMoved().get());
+      for (var verdict : plan.verdicts().reversed()) {
+        if (!verdict.keep()) {
+          var copy = verdict.snapshot();
+          var intent =
+              AuditIntent.scheduled(copies.actor(), "snapshot.purge", target.name(), copy.uuid());
+          var reason = "%s: %s".formatted(copy.name(), String.join("; ", verdict.reasons()));
+          context
+              .state()
+              .changes()
+              .attempt(
+                  target.system(), intent, new Change.Delete(copy.uuid()), reason, ProgressMonitor.none());
+        }
+      }
+    }
+
+    private CopyTarget resolveTarget() throws StorageSystemException {
+      var target =
+          hosts
+              .apply(settings.to())
+              .orElseThrow(
+                  () -> new Unreachable("%s is not managed yet".formatted(settings.to())));
+      return CopyTarget.on(target, settings.pool());
+    }
+
+    /// Copies the oldest missing snapshot of each volume, so that no volume starves.
+    private Instant copyOldest(CopyTarget there) throws StorageSystemException, IOException {
+      var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
+      var missing = ReplicationBacklog.of(policy, copies, here, there, context.now()).missing();
+      removeUnwanted(there, missing);
+      releaseUnselected(selected, missing.keySet());
+      attempts.keepOnly(missing.keySet());
+      var next = Instant.MAX;
+      var hasCopied = false;
+      for (var ofVolume : missing.entrySet()) {
+        var volume = ofVolume.getKey();
+        if (!attempts.pause(volume).isPositive() && !context.isStopping()) {
+          hasCopied |= copy(volume, ofVolume.getValue());
+        }
+        if (ofVolume.getValue().size() > 1 || attempts.failures(volume) > 0) {
+          var again = context.now().plus(attempts.pause(volume));
+          next = again.isBefore(next) ? again : next;
+        }
+      }
+      var after = hasCopied ? resolveTarget() : there;
+      recordProgress(ReplicationBacklog.replicatedUpTo(policy, selected, here, after));
+      var comparison = new ScheduledComparison(context, policy, settings);
+      var due = comparison.runIfDue(copyRun(), here, after, new CopyProgress());
+      problems = comparison.problems(after);
+      return due.isBefore(next) ? due : next;
+    }
+
+    /// An unreadable snapshot must not block later ones: after some attempts the next is tried.
+    ///
+    /// @return whether it was copied
+    private boolean copy(String volume, List<Volume> missing) throws IOException {
+      var turn = attempts.failures(volume) / ATTEMPTS_IN_A_ROW % missing.size();
+      var snapshot = missing.get(turn);
+      var name = here.nameOf(snapshot);
+      try {
+        var there = resolveTarget(); // names were given since
+        var stop =
+            RetentionPlanner.reasonToStop(
+                VolumeSelection.snapshots(there.inventory(), Set.of()), copies.retention(), volume);
+        if (stop != null) {
+          throw new Refused(stop);
+        }
+        copyRun().copy(job(snapshot, there), new CopyProgress());
+        attempts.succeeded(volume);
+        return true;
+      } catch (StorageSystemException failure) {
+        if (!isAbandoned() && !isGone(failure, snapshot)) {
+          attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
+        }
+      } catch (RuntimeException bug) {
+        // Whatever a driver throws, the other volumes have their turn.
+        LOG.log(System.Logger.Level.WARNING, () -> "%s was not copied".formatted(name), bug);
+        attempts.failed(volume, "%s: the copy ended unexpectedly: %s".formatted(name, bug));
+      }
+      return false;
+    }
+
+    private SnapshotCopyRun.Job job(Volume snapshot, CopyTarget there) throws Refused {
+      var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
+      return SnapshotCopyRun.Job.of(
+          context.host(),
+          here,
+          snapshot,
+          there,
+          there.freeName(context.name(), snapshot.name()),
+          SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, copies.id()),
+          copies.id());
+    }
+
+    private SnapshotCopyRun copyRun() {
+      return new SnapshotCopyRun(context.state().changes(), context.state().recorder(), author());
+    }
+
+    private ChangeAuthor author() {
+      return new ChangeAuthor(
+          policy.actor(),
+          "schedule",
+          "policy %s replicates to %s".formatted(policy.id(), settings.to()));
+    }
+
+    /// Its own policy may have deleted it since it was seen, as it was too old.
+    private boolean isGone(StorageSystemException failure, Volume snapshot) {
+      try {
+        return failure instanceof NotFound
+            && context.system().basicInventory().volume(snapshot.uuid()).isEmpty();
+      } catch (StorageSystemException unknown) {
+        return false; // the first failure is told
+      }
+    }
+
+    /// Whether the copy should stop.
+    private boolean isAbandoned() {
+      return context.isStopping()
+          || context.configuration().policies().stream()
+              .filter(PolicySettings::enabled)
+              .flatMap(any -> any.copies().stream())
+              .noneMatch(any -> any.id().equals(copies.id()));
+    }
+
+    /// Receives the progress of a copy.
+    private final class CopyProgress implements ProgressMonitor {
+      @Override
+      public void report(String what, long done, long total) {
+        WatchdogHeartbeat.progress();
+      }
+
+      @Override
+      public boolean isCancelled() {
+        return isAbandoned();
+      }
+    }
+
+    /// Removes partial copies that retention would no longer keep.
+    private void removeUnwanted(CopyTarget there, Map<String, List<Volume>> missing)
+        throws IOException {
+      var wanted =
+          missing.values().stream()
+              .flatMap(List::stream)
+              .map(Volume::uuid)
+              .collect(Collectors.toUnmodifiableSet());
+      for (var partial : there.inventory().volumes()) {
+        var run = SnapshotTags.run(partial.tags());
+        if (run != null
+            && run.policy().equals(copies.id())
+            && VolumeTags.isIncompleteCopy(partial.tags())
+            && SnapshotTags.isFrom(context.name(), partial.tags())
+            && VolumeTags.copySourceIn(partial.tags()).filter(wanted::contains).isEmpty()) {
+          remove(there.host(), copies.id(), partial, "would no longer be retained");
+        }
+      }
+    }
+
+    /// Releases the holds of volumes that the policy no longer selects.
+    private void releaseUnselected(Set<String> selected, Set<String> missing) throws IOException {
+      for (var snapshot : ReplicationBacklog.policySnapshots(policy, here)) {
+        var facts = VolumeSelection.facts(snapshot);
+        if (facts.holds().contains(copies.id())
+            && !selected.contains(facts.volume())
+            && !missing.contains(facts.volume())) {
+          release(snapshot, copies.id(), "the policy no longer selects its volume");
+        }
+      }
+    }
+
+    /// Records the time up to which replication is complete.
+    private void recordProgress(Optional<Instant> reached) {
+      var task = RecurringTask.copy(copies.id());
+      var now = context.now();
+      var known = context.history().handledUpTo(task, context.name(), now);
+      var upTo = reached.orElse(NEVER);
+      if (!known.equals(upTo)) {
+        context.history().markHandled(task, context.name(), upTo, List.of());
+      }
+    }
+
+    private void reportProblems() {
+      var reasons = new ArrayList<>(attempts.reasons());
+      reasons.addAll(problems);
+      ReplicationBacklog.policySnapshots(policy, here).stream()
+          .filter(snapshot -> snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
+          .findFirst()
+          .ifPresent(classic ->
+              reasons.add(
+                  "%s is a classic snapshot, and only thin ones can be copied: leave its volume out of this policy"
+                      .formatted(here.nameOf(classic))));
+      var reason = reasons.isEmpty() ? null : String.join("; ", reasons);
+      context.report(ProblemCode.COPY_FAILED, copies.id(), reason);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.lumeo.agent;
+
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.audit.AuditChainStatus;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/// An agent's state in a test directory, which can be reopened to simulate a restart.
+public final class AgentFixture implements AutoCloseable {
+  public static final long GIB = 1L << 30;
+  public static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
+
+  public final ManualTime time = new ManualTime(START);
+  private final Path directory;
+  private Configuration configuration = configuration("");
+  private StateDatabase database;
+  private AuditLog audit;
+  private AgentState state;
+
+  public AgentFixture(Path directory) throws IOException {
+    this.directory = directory;
+    open();
+  }
+
+  private void open() throws IOException {
+    database = StateDatabase.open(directory.resolve("state.db"));
+    audit =
+        AuditLog.open(
+            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+            database,
+            time,
+            new Random(1),
+            SecretRedactor.none());
+    var recorder = ChangeRecorder.open(audit, database);
+    state =
+        new AgentState(
+            database,
+            audit,
+            recorder,
+            new ChangeService(time).recordedIn(recorder),
+            RunHistory.open(database),
+            ProblemStore.open(database),
+            new SecretReader(_ -> Optional.empty()),
+            time,
+            () -> configuration);
+  }
+
+  /// What a configuration with these sections says; hosts and the rest are added.
+  public static Configuration configuration(String sections) {
+    return configuration(Path.of("/var/lib/lumeo"), sections);
+  }
+
+  private static Configuration configuration(Path state, String sections) {
+    var text =
+        """
+        state: %s
+        hosts:
+          - name: host
+            kind: lvm
+        """
+                .formatted(state)
+            + sections;
+    return read(text);
+  }
+
+  /// What a whole configuration says.
+  static Configuration read(String text) {
+    return switch (new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", text)))) {
+      case ConfigParseResult.Valid(var valid) -> valid;
+      case ConfigParseResult.Invalid(var errors) ->
+          throw new AssertionError("the test's configuration is not right: " + errors);
+    };
+  }
+
+  /// Puts other sections in force.
+  public Configuration configure(String sections) {
+    configuration = configuration(directory, sections);
+    return configuration;
+  }
+
+  public AgentState state() {
+    return state;
+  }
+
+  public ChangeRecorder recorder() {
+    return state.recorder();
+  }
+
+  public ChangeService changes() {
+    return state.changes();
+  }
+
+  /// The context of runs on a host, without forecasts.
+  public RunContext on(ManagedHost host) {
+    return on(host, false);
+  }
+
+  public RunContext on(ManagedHost host, boolean isDry) {
+    return new RunContext(host, state(isDry), ForecastSource.none(), () -> false);
+  }
+
+  /// The state, with a service that is dry or not.
+  public AgentState state(boolean isDry) {
+    return new AgentState(
+        database,
+        audit,
+        recorder(),
+        changes().dryRun(isDry),
+        runs(),
+        problems(),
+        state.secrets(),
+        time,
+        () -> configuration);
+  }
+
+  public RunHistory runs() {
+    return state.runs();
+  }
+
+  public ProblemStore problems() {
+    return state.problems();
+  }
+
+  /// The process ends and another begins.
+  public void restart() throws IOException {
+    close();
+    open();
+  }
+
+  /// A host of that system, on which any command succeeds and says nothing.
+  public static ManagedHost host(StorageSystem system) {
+    return host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+  }
+
+  public static ManagedHost host(StorageSystem system, CommandRunner commands) {
+    return new ManagedHost(
+        new HostSettings(system.name(), new HostSettings.LocalLvm(Duration.ofMinutes(2))),
+        system,
+        commands);
+  }
+
+  /// Everything recorded so far, oldest first.
+  public List<AuditRecord> records() {
+    return audit.find(AuditQuery.latest(Integer.MAX_VALUE)).reversed();
+  }
+
+  /// The records with that verb, oldest first.
+  public List<AuditRecord> records(String verb) {
+    return records().stream().filter(one -> one.entry().verb().equals(verb)).toList();
+  }
+
+  /// The results of the records with that verb, oldest first.
+  public List<AuditResult> results(String verb) {
+    return records(verb).stream().map(one -> one.entry().result()).toList();
+  }
+
+  /// Whether the record is what was written.
+  public boolean isIntact() throws IOException {
+    return audit.verify() instanceof AuditChainStatus.Intact;
+  }
+
+  @Override
+  public void close() throws IOException {
+    audit.close();
+    database.close();
+  }
+}

@@ -1,0 +1,69 @@
+package io.lumeo.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A file system that is full and cannot grow: ext4 refuses while it has an error on record.
+class FileSystemResizeFailureTest {
+  @TempDir Path directory;
+  private AgentFixture place;
+  private SimulatedHost host;
+  private HostWorkerHarness agent;
+
+  @BeforeEach
+  void open() throws IOException {
+    place = new AgentFixture(directory);
+    place.configure(
+        """
+        growth:
+          - name: data
+            volume: vg/data
+            fileSystem: grow
+            threshold: 50%
+            step: 40MiB
+            coolDown: 1m
+        """);
+    host = new SimulatedHost();
+    host.thick("data", 50).with("ext4", "/srv").damaged(true);
+    agent = new HostWorkerHarness(place, host, directory, new Random(1));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    place.close();
+  }
+
+  private void someHours() throws IOException, InterruptedException {
+    for (var poll = 0; poll < 10; poll++) {
+      agent.round();
+      place.time.pass(Duration.ofMinutes(20));
+    }
+  }
+
+  @Test
+  void itIsGivenOneStepOfItsGroupAndNoMore() throws Exception {
+    someHours();
+    assertThat(host.named("data").extents()).isEqualTo(60);
+    assertThat(place.problems().of("host"))
+        .extracting(Problem::code)
+        .contains(ProblemCode.EXTENSION_FAILED);
+
+    host.named("data").damaged(false);
+    agent.round();
+    assertThat(host.isHalfGrown()).isFalse();
+    someHours();
+    assertThat(host.named("data").extents()).as("it grows again").isGreaterThan(70);
+    assertThat(place.problems().of("host")).isEmpty();
+  }
+}

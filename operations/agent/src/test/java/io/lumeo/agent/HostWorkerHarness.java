@@ -1,0 +1,99 @@
+package io.lumeo.agent;
+
+import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+
+/// An agent's whole work for one host, with the real driver of LVM: for tests, which call its
+/// rounds in place of its threads.
+final class HostWorkerHarness {
+  final ManagedHost setup;
+  final HostWorker work;
+
+  /// @param commands of the host that is looked after
+  /// @param directory where its journals and locks are
+  HostWorkerHarness(AgentFixture place, CommandRunner commands, Path directory, Random random) {
+    this(place, commands, directory, random, new InstallationId("0123456789abcdef"));
+  }
+
+  /// One of several installations that look after the host.
+  HostWorkerHarness(
+      AgentFixture place,
+      CommandRunner commands,
+      Path directory,
+      Random random,
+      InstallationId installation) {
+    setup =
+        installation.scope(
+            LvmHosts.setup(
+                new HostSettings("host", new HostSettings.LocalLvm(Duration.ofMinutes(2))),
+                commands,
+                Duration.ofMinutes(2),
+                directory,
+                place.time,
+                new Random(random.nextLong())));
+    work =
+        new HostWorker(
+            setup,
+            place.state(),
+            new NoOpMonitoring(),
+            new ClockJumpDetector(place.time),
+            _ -> Optional.empty(),
+            () -> false);
+    place.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
+  }
+
+  /// What the loops of an agent do, in a row. One that fails keeps no other from its round.
+  ///
+  /// @return what failed
+  List<Exception> round() throws IOException, InterruptedException {
+    var failed = new ArrayList<Exception>();
+    for (var loop :
+        List.<WorkLoop.Round>of(work::monitor, work::snapshot, work::maintain, work::copy)) {
+      try {
+        loop.perform();
+      } catch (StorageSystemException | RuntimeException failure) {
+        failed.add(failure);
+      }
+    }
+    return failed;
+  }
+
+  /// Sees nothing and foresees nothing.
+  static final class NoOpMonitoring implements MonitoringListener {
+    private final ForecastSource none = ForecastSource.none();
+
+    @Override
+    public void onPoll(PollResult look) {}
+
+    @Override
+    public List<PeriodicJob> jobs() {
+      return List.of();
+    }
+
+    @Override
+    public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+      return none.fillBytesPerHour(system, uuid, target);
+    }
+
+    @Override
+    public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+      return none.timeToFull(system, uuid, target);
+    }
+
+    @Override
+    public OptionalLong changedBytesPerHour(String system, String uuid) {
+      return none.changedBytesPerHour(system, uuid);
+    }
+  }
+}

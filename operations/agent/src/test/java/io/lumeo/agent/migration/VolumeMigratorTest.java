@@ -1,0 +1,401 @@
+package io.lumeo.agent.migration;
+
+import static io.lumeo.agent.AgentFixture.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotReplicator;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.ManualPolicyRun;
+import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.testing.MemorySystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A person's work on a migration beside an agent that runs its policy. The agent's rounds are
+/// called at the worst moments, on the same thread.
+class VolumeMigratorTest implements VolumeMigrator.Environment {
+  private static final String FAR = "  - {name: far, kind: lvm, ssh: far}\n";
+
+  @TempDir Path directory;
+
+  private AgentFixture place;
+  private List<ConfigFileText> sources;
+  private Configuration configuration;
+  private MemorySystem near;
+  private MemorySystem far;
+  private String home;
+
+  /// What the agent has read before its round: it may be old by then.
+  private List<ResolvedPolicy> policiesHere = List.of();
+
+  private List<ResolvedPolicy> policiesThere = List.of();
+  private Inventory seen;
+
+  private boolean isWritable = true;
+
+  private Event beforeEachChange = () -> {};
+  private Event beforeRemoval = () -> {};
+  private Event whileWaiting = () -> {};
+
+  private interface Event {
+    void happen() throws Exception;
+
+    default void force() {
+      try {
+        happen();
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  @BeforeEach
+  void begin() throws IOException {
+    place = new AgentFixture(directory);
+    configuration = place.configure(FAR);
+    var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(directory, FAR);
+    sources = List.of(new ConfigFileText("lumeo.yaml", main));
+    near = system("host");
+    far = system("far");
+    home = near.thinVolume("thin", "home", GIB);
+    near.setMounted(home, false);
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    place.close();
+  }
+
+  @Test
+  void noRunComesBetweenTheStepsOfAFinishOrAfterIt() throws Exception {
+    var endpoints = start(Optional.empty());
+    catchUpThrice(endpoints);
+    look();
+    runAgent();
+    assertThat(List.of(near, far))
+        .allMatch(side ->
+            side.contents().volumes().stream().anyMatch(one -> VolumeTags.isInTrash(one.tags())));
+    catchUpThrice(endpoints);
+    write();
+    migrator().snapshot(endpoints); // which is to be copied
+    look();
+    beforeEachChange = this::assertAgentDoesNothing;
+    beforeRemoval = this::assertAgentDoesNothing;
+
+    var moved = migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {});
+
+    assertAgentDoesNothing();
+    assertThat(near.holdsSame(home, far, moved.uuid())).isTrue();
+    assertThat(moved.volume()).isEqualTo("far:vg/home");
+    assertThat(configuration.policies()).isEmpty();
+    assertThat(names(near)).hasSize(2).allMatch(name -> name.matches("home-(moved|last)-.*"));
+    assertThat(names(far)).hasSize(2).contains("home");
+    assertThat(directory).isDirectoryNotContaining("glob:**/move-*");
+  }
+
+  @Test
+  void noRunComesBetweenTheStepsOfACancelOrAfterIt() throws Exception {
+    var endpoints = start(Optional.empty());
+    write();
+    look();
+    runAgent();
+    look();
+    assertThat(names(far)).isNotEmpty();
+    beforeEachChange = this::assertAgentDoesNothing;
+
+    assertThat(migrator().cancel(endpoints)).isEmpty();
+
+    assertAgentDoesNothing();
+    assertThat(names(near)).containsExactly("home");
+    assertThat(names(far)).isEmpty();
+  }
+
+  @Test
+  void aFinishWaitsForARunAndARunByHandIsRefusedMeanwhile() throws Exception {
+    var endpoints = start(Optional.empty());
+    var context = place.on(AgentFixture.host(near));
+    var policy = ResolvedPolicy.of(endpoints.migration().policy());
+    var run = MigrationLocks.forRun(context, policy).orElseThrow();
+    whileWaiting =
+        () -> {
+          assertThat(near.applied()).isEmpty();
+          run.close();
+        };
+    beforeRemoval =
+        () ->
+            assertThatThrownBy(() -> ManualPolicyRun.run(context, policy, near.contents()))
+                .hasMessageContaining("is locked by another operation");
+
+    migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {});
+
+    assertThatThrownBy(() -> migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessageContaining("does not exist");
+  }
+
+  @Test
+  void aPolicyThatCannotBeRemovedCostsNeitherTheAddressNorAnotherCopy() throws Exception {
+    var endpoints = start(Optional.empty());
+    write();
+    migrator().snapshot(endpoints);
+    var id = endpoints.migration().id();
+    beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is out of reach
+
+    assertThatThrownBy(() -> migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessageContainingAll("it has moved to far:vg/home", id, "finish again");
+
+    var back =
+        new VolumeMigrator.Target(
+            configuration.hosts().getFirst(), Optional.empty(), Optional.empty(), null);
+    var there = new VolumeNameResolver(far.contents());
+    assertThatThrownBy(() -> migrator().propose(there, "home", back, "@daily", new Random(2)))
+        .hasMessageEndingWith("finish it first: finish-migration host:" + id);
+    assertThat(endpoints.status().state()).isEqualTo(MigrationStatus.State.FINISHING);
+    migrator().snapshot(endpoints);
+    look();
+    assertAgentDoesNothing();
+  }
+
+  @Test
+  void fewCopiesAreKeptOnUnmanagedHost() throws Exception {
+    var endpoints = start(Optional.of("root@far"));
+    for (int hour = 0; hour < 5; hour++) {
+      write();
+      migrator().snapshot(endpoints);
+      new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target())).round();
+    }
+
+    assertThat(configuration.hosts()).hasSize(2).doesNotContain(endpoints.target().settings());
+    assertThat(names(far)).hasSize(3); // the two that are kept, and the latest
+    assertThat(migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}).volume())
+        .isEqualTo("root@far:vg/home");
+  }
+
+  @Test
+  void nothingIsBegunIfThePolicyCouldNotBeRemovedAtTheEnd() throws Exception {
+    var endpoints = start(Optional.empty());
+    isWritable = false;
+
+    assertThatThrownBy(() -> migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessage("not writable");
+    assertThatThrownBy(() -> migrator().cancel(endpoints)).hasMessage("not writable");
+
+    assertThat(List.of(near.applied(), far.applied())).allMatch(List::isEmpty);
+  }
+
+  @Test
+  void aFinishThatWaitsForTheWriterGivesWayToACancel() throws Exception {
+    var endpoints = start(Optional.empty());
+    var context = place.on(AgentFixture.host(near));
+    var author = migrator().author();
+    var run =
+        new MigrationRun(
+            endpoints.migration(), context, endpoints.target(), context.state().changes(), author);
+    var ofFinish = new MigrationLocks(configuration);
+    assertThat(ofFinish.add(MigrationLocks.ofCopying(endpoints.migration()))).isTrue();
+    near.setOpen(home, true);
+    whileWaiting =
+        () -> {
+          var cutover = new MigrationCutover(run, ProgressMonitor.none(), _ -> {});
+          assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
+              .isInstanceOf(StorageSystemException.Cancelled.class);
+          ofFinish.close();
+        };
+
+    assertThat(migrator().cancel(endpoints)).isEmpty();
+
+    assertThat(names(near)).containsExactly("home");
+    assertThat(names(far)).isEmpty();
+    assertThat(directory).isDirectoryNotContaining("glob:**/move-*");
+  }
+
+  @Test
+  void unmanagedHostRecoversPlansButNotInspections() throws Exception {
+    var endpoints = start(Optional.of("root@far"));
+    migrator().snapshot(endpoints);
+    var pool = CopyTarget.on(endpoints.target(), Optional.empty()).pool().uuid();
+    var tags = new TreeSet<>(List.of(VolumeTags.VERIFY));
+    var source =
+        far.apply(
+            far.plan(new Change.CreateVolume(pool, "looked-into", GIB, new TreeSet<>())),
+            ProgressMonitor.none());
+    var inspection =
+        new Change.CreateClone(source.volumes().getFirst(), "lumeo-verify-1", true, tags);
+    var clone = far.apply(far.plan(inspection), ProgressMonitor.none()).volumes().getFirst();
+    var own = unfinished(new Change.Purge("half a copy"), pool);
+    var ended = new ArrayList<UnfinishedPlan>();
+    var system =
+        new ForwardingStorageSystem(far) {
+          @Override
+          public List<UnfinishedPlan> unfinishedPlans() {
+            return List.of(VolumeMigratorTest.unfinished(new Change.Purge(clone), pool), own);
+          }
+
+          @Override
+          public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) {
+            ended.add(half);
+            return PlanOutcome.alreadyFinished(half.plan().id());
+          }
+        };
+
+    new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system))).round();
+
+    assertThat(ended).containsExactly(own);
+  }
+
+  private static UnfinishedPlan unfinished(Change change, String pool) {
+    List<String> none = List.of();
+    var plan = new Plan("left", "far", change, pool, 1, none, List.of(), none, none);
+    return new UnfinishedPlan(plan, Instant.EPOCH, 0);
+  }
+
+  private MemorySystem system(String name) {
+    return new MemorySystem(name, place.time)
+        .group("vg", 100 * GIB)
+        .thinPool("vg", "thin", 50 * GIB, GIB);
+  }
+
+  private static List<String> names(MemorySystem system) {
+    return system.contents().volumes().stream().map(Volume::name).toList();
+  }
+
+  private void write() {
+    place.time.pass(Duration.ofHours(1));
+    near.overwrite(home, new VolumeRange(0, 1 << 16));
+  }
+
+  /// That leaves work for retention on both sides.
+  private void catchUpThrice(Endpoints endpoints) throws Exception {
+    for (int hour = 0; hour < 3; hour++) {
+      write();
+      migrator().catchUp(endpoints);
+    }
+  }
+
+  private VolumeMigrator migrator() {
+    return new VolumeMigrator(this, ChangeAuthor.manual("uid:0", "anna", "local"), place.time, ProgressMonitor.none());
+  }
+
+  private Endpoints start(Optional<String> address) throws Exception {
+    var host = address.isPresent() ? other() : configuration.hosts().getLast();
+    var target = new VolumeMigrator.Target(host, address, Optional.empty(), null);
+    var names = new VolumeNameResolver(near.contents());
+    return migrator().start(migrator().propose(names, "home", target, "* * * * *", new Random(1)));
+  }
+
+  private static HostSettings other() {
+    return new HostSettings("other", new HostSettings.RemoteLvm("other", Duration.ofMinutes(2)));
+  }
+
+  // --- the agent
+
+  private void look() {
+    policiesHere = configuration.policiesOn("host").stream().map(ResolvedPolicy::of).toList();
+    policiesThere = configuration.policiesOn("far").stream().map(ResolvedPolicy::of).toList();
+    seen = near.contents();
+  }
+
+  /// Twice, as the first look at a schedule only notes the time.
+  private void runAgent() throws Exception {
+    var here = place.on(AgentFixture.host(near));
+    var there = place.on(AgentFixture.host(far));
+    for (int round = 0; round < 2; round++) {
+      place.time.pass(Duration.ofMinutes(1));
+      new SnapshotScheduler(here).round(policiesHere, seen);
+      new SnapshotScheduler(there).round(policiesThere);
+      new SnapshotReplicator(here, _ -> Optional.of(there.host())).round();
+    }
+  }
+
+  private void assertAgentDoesNothing() throws Exception {
+    var before = List.of(near.applied(), far.applied());
+    runAgent();
+    assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
+  }
+
+  // --- the site
+
+  @Override
+  public PolicyEditor editor() {
+    return new PolicyEditor(sources, configuration);
+  }
+
+  @Override
+  public void edit(String verb, String policy, VolumeMigrator.Edit edit) throws StorageSystemException {
+    if (verb.equals("remove")) {
+      beforeRemoval.force();
+    }
+    sources = edit.of(editor());
+    configuration = place.configure(FAR + (sources.size() > 1 ? sources.getLast().text() : ""));
+  }
+
+  @Override
+  public void checkWritable(List<ConfigFileText> wanted) throws StorageSystemException {
+    if (!isWritable) {
+      throw new StorageSystemException.Refused("not writable");
+    }
+  }
+
+  @Override
+  public ManagedHost open(Configuration ignored, HostSettings host) {
+    var system =
+        new ForwardingStorageSystem(host.name().equals("host") ? near : far) {
+          @Override
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+            beforeEachChange.force();
+            return super.apply(plan, progress);
+          }
+        };
+    return new ManagedHost(host, system, AgentFixture.host(system).commands());
+  }
+
+  @Override
+  public AdmissionCheck guards(Endpoints endpoints) {
+    return (_, _) -> new AdmissionCheck.Allowed();
+  }
+
+  @Override
+  public <T> T within(Endpoints endpoints, VolumeMigrator.Work<RunContext, T> work)
+      throws StorageSystemException, IOException, InterruptedException {
+    return work.with(place.on(endpoints.source()));
+  }
+
+  @Override
+  public void waiting() {
+    whileWaiting.force();
+  }
+}

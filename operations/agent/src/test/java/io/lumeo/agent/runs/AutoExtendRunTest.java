@@ -1,0 +1,701 @@
+package io.lumeo.agent.runs;
+
+import static io.lumeo.agent.AgentFixture.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.GrowthDecision;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.MemorySystem.Mishap;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AutoExtendRunTest {
+  @TempDir Path directory;
+  private AgentFixture place;
+  private MemorySystem system;
+  private String home;
+  private AutoExtendRun growth;
+  private ForecastSource forecasts = ForecastSource.none();
+
+  @BeforeEach
+  void open() throws IOException {
+    place = new AgentFixture(directory);
+    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    growth = growth(false);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    place.close();
+  }
+
+  private AutoExtendRun growth(boolean isDry) {
+    return new AutoExtendRun(new RunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
+  }
+
+  private ManagedHost host() {
+    return AgentFixture.host(
+        system,
+        ScriptedCommands.answering(command ->
+            command.arguments().getLast().matches("/dev/(spare|used)")
+                ? ScriptedCommands.success(GIB + "\n")
+                : ScriptedCommands.failure(1, "no such device")));
+  }
+
+  private RunReport grow(String rules) throws Exception {
+    return grow(growth, rules);
+  }
+
+  private RunReport grow(AutoExtendRun with, String rules) throws Exception {
+    place.configure("growth:\n" + rules);
+    return with.run(system.inventory());
+  }
+
+  private List<AutoExtendCandidate> items(List<GrowthSettings> settings) throws StorageSystemException {
+    return AutoExtendCandidate.of("host", system.inventory(), settings, forecasts);
+  }
+
+  private Pool thin() throws StorageSystemException {
+    return system.inventory().pool("thin").orElseThrow();
+  }
+
+  private List<ProblemCode> problems() {
+    return place.problems().of("host").stream().map(Problem::code).toList();
+  }
+
+  private static final String POOLS =
+      """
+        - name: pools
+          pool: vg0/*
+          threshold: 80%
+          step: 20%
+          maximum: 20GiB
+          reserve: 1GiB
+      """;
+
+  @Test
+  void aPoolGrowsByItsStepWhenItIsFilledToItsThreshold() throws Exception {
+    assertThat(grow(POOLS).lines()).isEmpty();
+    system.write(home, 8 * GIB);
+
+    var report = grow(POOLS);
+
+    assertThat(report.lines())
+        .singleElement()
+        .satisfies(line -> {
+          assertThat(line.object()).isEqualTo("vg0/thin data");
+          assertThat(line.result().isSuccess()).isTrue();
+        });
+    assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
+    assertThat(place.records("grow.pool-data").getFirst().entry())
+        .satisfies(entry -> {
+          assertThat(entry.actor()).isEqualTo("growth:pools");
+          assertThat(entry.reason()).contains("vg0/thin data is 80 % full, at or over 80 %");
+        });
+    assertThat(grow(POOLS).lines()).isEmpty();
+  }
+
+  @Test
+  void itNeverGrowsPastItsMaximumAndSaysSoOnceAnHour() throws Exception {
+    for (var i = 0; i < 40; i++) {
+      system.write(home, GIB);
+      grow(POOLS);
+      place.time.pass(Duration.ofMinutes(11));
+    }
+    assertThat(thin().data().sizeBytes()).isEqualTo(20 * GIB);
+    grow(POOLS);
+    assertThat(growth.isWaiting()).as("for what somebody does on the host").isFalse();
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+    assertThat(place.results("grow.pool-data"))
+        .contains(AuditResult.REFUSED)
+        .filteredOn(result -> result == AuditResult.REFUSED)
+        .hasSizeLessThan(7);
+
+    system.freeData("thin", 15 * GIB);
+    grow(POOLS);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void deletedObjectClearsProblem() throws Exception {
+    system.write(home, 9 * GIB);
+    grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+
+    place.configure("");
+    growth.run(system.inventory());
+    assertThat(problems()).isEmpty();
+  }
+
+  /// The alert advises to leave it to its system: whoever does so must hear that it is over.
+  @Test
+  void whatIsLeftToItsSystemIsNoFailureOfOursAnyMore() throws Exception {
+    system.write(home, 9 * GIB);
+    grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+
+    grow(DELEGATED);
+    assertThat(problems()).doesNotContain(ProblemCode.EXTENSION_FAILED);
+  }
+
+  @Test
+  void metadataGrowsWithItsSpareFromSeventyPercentOn() throws Exception {
+    system.useMetadata("thin", GIB * 7 / 10 + 1);
+
+    grow(POOLS);
+
+    assertThat(thin().metadata().sizeBytes()).isGreaterThan(GIB);
+    assertThat(place.results("grow.pool-metadata")).containsExactly(AuditResult.DONE);
+  }
+
+  @Test
+  void metadataGrowsIntoTheReserveThatDataLeavesFree() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    growth = growth(false);
+    system.useMetadata("thin", GIB * 4 / 10);
+    system.write(home, 9 * GIB);
+
+    grow(POOLS.replace("reserve: 1GiB", "reserve: 5GiB"));
+
+    assertThat(thin().metadata().sizeBytes()).isGreaterThan(GIB / 2);
+    assertThat(thin().data().sizeBytes()).isEqualTo(10 * GIB);
+    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
+  }
+
+  @Test
+  void metadataHasARuleOfItsOwnWhenTheConfigurationGivesOne() throws Exception {
+    var rules =
+        POOLS
+            + """
+                metadata:
+                  threshold: 50%
+                  step: 512MiB
+                  maximum: 2GiB
+            """;
+    system.useMetadata("thin", GIB / 2);
+    grow(rules);
+    assertThat(thin().metadata().sizeBytes()).isEqualTo(GIB * 3 / 2);
+  }
+
+  private static ForecastSource dataFullInTwoHours() {
+    return new ForecastSource() {
+      @Override
+      public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+        return OptionalLong.of(0);
+      }
+
+      @Override
+      public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+        return target == GrowthTarget.POOL_DATA
+            ? Optional.of(Duration.ofHours(2))
+            : Optional.empty();
+      }
+
+      @Override
+      public OptionalLong changedBytesPerHour(String system, String uuid) {
+        return OptionalLong.empty();
+      }
+    };
+  }
+
+  /// What is foreseen in the test at the time of the question.
+  private final class FakeForecasts implements ForecastSource {
+    @Override
+    public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+      return forecasts.fillBytesPerHour(system, uuid, target);
+    }
+
+    @Override
+    public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+      return forecasts.timeToFull(system, uuid, target);
+    }
+
+    @Override
+    public OptionalLong changedBytesPerHour(String system, String uuid) {
+      return forecasts.changedBytesPerHour(system, uuid);
+    }
+  }
+
+  /// Below its threshold, it is the forecast alone that wants it to grow: after the device has
+  /// joined as much as before.
+  @Test
+  void aSpareDeviceThatTheForecastWantedIsGrownIntoAtOnce() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    growth = growth(false);
+    forecasts = dataFullInTwoHours();
+    system.write(home, 5 * GIB);
+
+    grow(POOLS + "    leadTime: 3h\n    spareDevices: [/dev/spare]\n");
+
+    assertThat(system.applied().stream().map(plan -> plan.change().getClass().getSimpleName()))
+        .containsExactly("AddDevices", "ExtendPoolData");
+  }
+
+  @Test
+  void itGrowsBelowItsThresholdWhenTheForecastSaysSo() throws Exception {
+    system.write(home, 5 * GIB);
+    forecasts = dataFullInTwoHours();
+    grow(POOLS + "    leadTime: 3h\n");
+
+    assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
+    assertThat(place.records("grow.pool-data").getFirst().entry().reason())
+        .contains("may be full in 2 h");
+  }
+
+  @Test
+  void aSpareDeviceJoinsTheGroupThatHasTooLittleAndThenItGrows() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    growth = growth(false);
+    var rules = POOLS + "    spareDevices: [/dev/nothing, /dev/spare]\n";
+    system.write(home, 9 * GIB);
+
+    var report = grow(rules);
+
+    assertThat(report.lines()).hasSize(2);
+    assertThat(system.applied().stream().map(plan -> plan.change().getClass().getSimpleName()))
+        .containsExactly("AddDevices", "ExtendPoolData");
+    assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
+    assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
+    // A device that has joined is no spare any more.
+    system.write(home, 2 * GIB);
+    place.time.pass(Duration.ofHours(1));
+    grow(rules);
+    assertThat(system.applied()).hasSizeLessThanOrEqualTo(3);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+    assertThat(place.problems().of("host").getFirst().detail()).contains("add a device of");
+  }
+
+  @Test
+  void nonEmptySpareIsSkippedAndReported() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    growth = growth(false);
+    system.write(home, 9 * GIB);
+
+    grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
+    assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
+    assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
+    assertThat(problems()).isEmpty();
+    assertThat(place.records("grow.pool-data").getFirst().entry().result())
+        .isEqualTo(AuditResult.DONE);
+
+    system.write(home, 2 * GIB);
+    place.time.pass(Duration.ofHours(1));
+    var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
+    assertThat(growth.isWaiting()).as("for room").isTrue();
+    assertThat(place.problems().of("host").getFirst().detail())
+        .contains(
+            "are needed; cannot use spare /dev/used: /dev/used holds something; add a")
+        .doesNotContain("/dev/spare");
+  }
+
+  @Test
+  void twoThatGrowAtOnceLeaveTheReserveOfTheirGroup() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
+    for (var name : List.of("one", "other")) {
+      system.write(system.thickVolume("vg0", name, 5 * GIB), 4 * GIB + GIB / 2);
+    }
+    growth = growth(false);
+    var rules =
+        """
+          - {name: all, volume: vg0/*, threshold: 80%, step: 3GiB, reserve: 1GiB}
+        """;
+
+    grow(rules);
+
+    assertThat(system.applied()).hasSize(2);
+    assertThat(system.inventory().pool("vg0").orElseThrow().data().freeBytes()).isEqualTo(GIB);
+    assertThat(problems()).isEmpty();
+  }
+
+  /// Else it would be told to grow into what LVM's driver keeps, and its spares be left alone.
+  @Test
+  void whatTheSystemKeepsIsPartOfTheReserve() throws Exception {
+    assertThat(items(place.configure("growth:\n" + POOLS).growth()).getFirst().rule().reserve())
+        .as("1 GiB of 100")
+        .isEqualTo(new SizeOrPercent.Percent(5));
+    var more = "growth:\n" + POOLS.replace("reserve: 1GiB", "reserve: 8GiB");
+    assertThat(items(place.configure(more).growth()).getFirst().rule().reserve())
+        .isEqualTo(new SizeOrPercent.Bytes(8 * GIB));
+  }
+
+  /// Its system would round up to the next stripe, and store each byte as often as it is mirrored.
+  @Test
+  void whatIsStripedStaysBelowItsMaximumAndWhatIsMirroredAboveTheReserve() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.write(raw, 9 * GIB);
+    var rules =
+        place
+            .configure(
+                """
+                growth:
+                  - {name: raw, volume: vg0/raw, threshold: 80%, step: 1GiB, maximum: 10252MiB}
+                """)
+            .growth();
+    var unit = system.inventory().pool("vg0").orElseThrow().unitBytes();
+
+    assertThat(grown(rules, raw, new RaidLayout(1, 1)).toBytes()).isEqualTo(10 * GIB + (12 << 20));
+    assertThat((grown(rules, raw, new RaidLayout(2, 1)).toBytes() - 10 * GIB) % (2 * unit)).isZero();
+    assertThat(grown(rules, raw, new RaidLayout(1, 2)).allocatedBytes()).isEqualTo(24 << 20);
+  }
+
+  private GrowthDecision.Grow grown(List<GrowthSettings> rules, String uuid, RaidLayout layout)
+      throws StorageSystemException {
+    var seen = system.inventory();
+    var volume = seen.volume(uuid).orElseThrow();
+    var laid =
+        new Volume(
+            volume.uuid(),
+            volume.name(),
+            volume.pool(),
+            volume.kind(),
+            volume.sizeBytes(),
+            volume.path(),
+            volume.data(),
+            volume.origin(),
+            volume.createdAt(),
+            volume.tags(),
+            volume.active(),
+            volume.open(),
+            volume.readOnly(),
+            volume.fileSystem(),
+            volume.health(),
+            volume.capabilities(),
+            layout);
+    var inventory =
+        new Inventory(
+            seen.system(), seen.takenAt(), seen.pools(), List.of(laid), List.of(), List.of());
+    return (GrowthDecision.Grow)
+        AutoExtendCandidate.of("host", inventory, rules, forecasts).getFirst().decide(place.time.instant());
+  }
+
+  @Test
+  void lowSpaceIsReportedEarly() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    growth = growth(false);
+
+    grow(POOLS);
+
+    assertThat(problems()).containsOnly(ProblemCode.GROUP_CANNOT_EXTEND);
+    system.group("vg1", GIB);
+    assertThat(system.applied()).isEmpty();
+  }
+
+  private static final String DELEGATED =
+      """
+        - name: pools
+          pool: vg0/*
+          mode: delegate
+          threshold: 80%
+      """;
+
+  @Test
+  void aDelegatedPoolIsGivenItsProfile() throws Exception {
+    system.write(home, 9 * GIB);
+    assertThat(grow(DELEGATED).lines())
+        .singleElement()
+        .satisfies(line -> assertThat(line.result().isSuccess()).isTrue());
+
+    assertThat(system.applied())
+        .singleElement()
+        .satisfies(plan ->
+            assertThat(plan.change())
+                .isEqualTo(
+                    new Change.SetAutoExtend(
+                        thin().uuid(), new Pool.AutoExtendRule(80, 20, true, null))));
+    assertThat(place.records("grow.delegate").getFirst().entry().reason())
+        .contains("which extends it by 20 % when it is 80 % full");
+    assertThat(grow(DELEGATED).lines()).isEmpty();
+    assertThat(problems()).isEmpty();
+
+    // Somebody else has changed it.
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 30, true, null));
+    place.time.pass(Duration.ofHours(1));
+    grow(DELEGATED);
+    assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
+  }
+
+  @Test
+  void unmonitoredPoolIsReportedAndReconfiguredHourly() throws Exception {
+    grow(DELEGATED);
+    // As if dmeventd had died.
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, false, null));
+    grow(DELEGATED);
+    place.time.pass(Duration.ofMinutes(1));
+    grow(DELEGATED);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
+    assertThat(system.applied()).hasSize(1);
+    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
+
+    place.time.pass(Duration.ofHours(1));
+    grow(DELEGATED);
+    assertThat(system.applied()).hasSize(2);
+    place.time.pass(Duration.ofSeconds(15));
+    grow(DELEGATED);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void failedDelegationIsAProblem() throws Exception {
+    place.configure("growth:\n" + DELEGATED);
+
+    var inventory = system.inventory();
+    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    growth.run(inventory);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
+    assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
+
+    system.reliable();
+    grow(DELEGATED);
+    assertThat(system.applied()).as("it rests for a minute").isEmpty();
+    place.time.pass(Duration.ofMinutes(1));
+    grow(DELEGATED);
+    assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
+    place.time.pass(Duration.ofSeconds(15));
+    grow(DELEGATED);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void autoExtendBeyondLimitsIsAProblem() throws Exception {
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, true, null));
+    grow(DELEGATED + "    maximum: 11GiB\n");
+
+    assertThat(system.applied()).isEmpty();
+    assertThat(place.problems().of("host"))
+        .anySatisfy(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.AUTO_EXTEND_BEYOND_LIMIT);
+          assertThat(problem.subject()).isEqualTo("vg0/thin data");
+          assertThat(problem.detail()).contains("above its maximum of 11 GiB");
+        });
+    grow(DELEGATED);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void twoThatExtendOnePoolAreRefused() throws Exception {
+    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
+    system.write(home, 9 * GIB);
+    grow(POOLS);
+
+    assertThat(system.applied()).isEmpty();
+    assertThat(place.records("grow.pool-data").getFirst().entry().reason())
+        .contains("would be extended twice");
+  }
+
+  private static final String HOME =
+      """
+        - name: home
+          volume: vg0/raw
+          mountPoint: /srv/raw
+          fileSystem: grow
+          threshold: 80%
+          step: 2GiB
+          maximum: 30GiB
+      """;
+
+  @Test
+  void aVolumeGrowsWithItsFileSystem() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.write(raw, 9 * GIB);
+    grow(HOME);
+
+    var grown = system.inventory().volume(raw).orElseThrow();
+    assertThat(grown.sizeBytes()).isEqualTo(12 * GIB);
+    assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(12 * GIB);
+    system.setMounted(raw, false);
+    assertThat(items(place.configure("growth:\n" + HOME).growth())).isEmpty();
+  }
+
+  @Test
+  void aVolumeThatIsLargerThanItsFileSystemIsFinished() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.apply(
+        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.FileSystemResize.LEAVE)),
+        ProgressMonitor.none());
+
+    grow(HOME);
+
+    var grown = system.inventory().volume(raw).orElseThrow();
+    assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(20 * GIB);
+    assertThat(place.records("grow.file-system").getFirst().entry().reason())
+        .contains("vg0/raw is larger than its file system");
+  }
+
+  @Test
+  void partlyGrownVolumeRemainsAProblem() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.apply(
+        system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.FileSystemResize.LEAVE)),
+        ProgressMonitor.none());
+    place.configure("growth:\n" + HOME);
+    var inventory = system.inventory();
+
+    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    growth.run(inventory);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+    place.time.pass(Duration.ofSeconds(15));
+    growth.run(inventory);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+
+    system.reliable();
+    place.time.pass(Duration.ofHours(1));
+    growth.run(inventory);
+    growth.run(system.inventory());
+    assertThat(problems()).isEmpty();
+  }
+
+  private static final String STORES =
+      """
+        - name: stores
+          store: vg0/*
+          threshold: 70%
+          step: 50%
+      """;
+
+  private String rawWithSnapshot() throws StorageSystemException {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.apply(
+        system.plan(
+            new Change.CreateSnapshot(
+                raw, "raw-snap", new Change.StoreSize.Bytes(GIB), true, true, new TreeSet<>())),
+        ProgressMonitor.none());
+    return raw;
+  }
+
+  @Test
+  void aStoreGrowsBeforeItsSnapshotIsLost() throws Exception {
+    var raw = rawWithSnapshot();
+    system.write(raw, GIB * 3 / 4);
+    grow(STORES);
+
+    var store = system.inventory().volume("vg0/raw-snap").orElseThrow();
+    assertThat(store.data().sizeBytes()).isEqualTo(GIB * 3 / 2);
+    system.write(raw, 9 * GIB);
+    assertThat(grow(STORES).lines()).isEmpty();
+  }
+
+  @Test
+  void aStoreThatIsLeftToItsSystemIsOneDecision() throws Exception {
+    system.write(rawWithSnapshot(), GIB * 3 / 4);
+    for (var hour = 0; hour < 5; hour++) {
+      assertThat(grow(STORES + "    mode: delegate\n").lines()).isEmpty();
+      place.time.pass(Duration.ofHours(1));
+    }
+    growth = growth(false); // as of the next agent
+    grow(STORES + "    mode: delegate\n");
+
+    assertThat(place.records("grow.delegate"))
+        .singleElement()
+        .satisfies(record -> {
+          assertThat(record.entry().result()).isEqualTo(AuditResult.DONE);
+          assertThat(record.entry().reason()).contains("vg0/raw-snap store is 75 % full; extension is delegated");
+        });
+    assertThat(place.results("grow.snapshot-store")).isEmpty();
+    assertThat(problems()).isEmpty();
+    grow(growth(true), STORES + "    mode: delegate\n");
+    assertThat(place.results("grow.delegate")).containsExactly(AuditResult.DONE);
+  }
+
+  @Test
+  void whatHasFailedIsTriedAgainAfterAWhileThatDoubles() throws Exception {
+    system.write(home, 8 * GIB + 1);
+    place.configure("growth:\n" + POOLS);
+
+    var inventory = system.inventory();
+    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    for (var poll = 0; poll < 4 * 60; poll++) {
+      growth.run(inventory);
+      place.time.pass(Duration.ofSeconds(15));
+    }
+    // In an hour: at 0, 1, 3, 7, 15, 25, 35, 45 and 55 minutes.
+    assertThat(place.results("grow.pool-data")).hasSize(9).containsOnly(AuditResult.FAILED);
+    assertThat(place.problems().of("host"))
+        .singleElement()
+        .satisfies(problem -> assertThat(ProblemStore.since(problem)).isEqualTo(AgentFixture.START));
+
+    system.reliable();
+    place.time.pass(Duration.ofMinutes(10));
+    growth.run(inventory);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void aDryRunAddsNoDeviceAndGrowsNothing() throws Exception {
+    system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
+    system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
+    home = system.thinVolume("thin", "home", 20 * GIB);
+    system.write(home, 9 * GIB);
+    var report = grow(growth(true), POOLS + "    spareDevices: [/dev/spare]\n");
+
+    assertThat(report.lines())
+        .singleElement()
+        .satisfies(
+            line -> assertThat(line.result().message()).isEqualTo("would give /dev/spare to vg0"));
+    assertThat(system.applied()).isEmpty();
+    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DRY_RUN);
+  }
+
+  @Test
+  void aPoolThatTakesNoChangesIsNotExtended() throws Exception {
+    system.write(home, 9 * GIB);
+    system.setHealth("thin", new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata needs a check"));
+    grow(POOLS);
+
+    assertThat(system.applied()).isEmpty();
+    assertThat(place.problems().of("host"))
+        .anyMatch(problem -> problem.detail().contains("its metadata needs a check"));
+  }
+
+  @Test
+  void theLatestFiguresCountAndNotTheInventorys() throws Exception {
+    var old = system.inventory();
+    system.write(home, 9 * GIB);
+    var fresh = old.withUsage(system.usage());
+
+    assertThat(fresh.pool("thin").orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
+    assertThat(fresh.volume(home).orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
+    assertThat(old.withUsage(List.of())).isEqualTo(old);
+  }
+}

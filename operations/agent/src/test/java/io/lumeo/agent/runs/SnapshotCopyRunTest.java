@@ -1,0 +1,221 @@
+package io.lumeo.agent.runs;
+
+import static io.lumeo.agent.AgentFixture.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.MemorySystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Manual transfer of a snapshot to another host.
+class SnapshotCopyRunTest {
+  private static final long MIB = 1L << 20;
+
+  @TempDir Path directory;
+
+  private AgentFixture place;
+  private MemorySystem alpha;
+  private MemorySystem backup;
+  private String home;
+
+  @BeforeEach
+  void twoHosts() throws IOException {
+    place = new AgentFixture(directory);
+    alpha =
+        new MemorySystem("alpha", place.time)
+            .group("vg0", 100 * GIB)
+            .thinPool("vg0", "thin", 50 * GIB, GIB);
+    backup =
+        new MemorySystem("backup", place.time)
+            .group("vg1", 100 * GIB)
+            .thinPool("vg1", "copies", 20 * MIB, GIB);
+    home = alpha.thinVolume("thin", "home", GIB);
+    alpha.overwrite(home, new VolumeRange(0, 8 * MIB));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    place.close();
+  }
+
+  private Volume snapshot(String name) throws StorageSystemException {
+    var taken = new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
+    alpha.apply(alpha.plan(taken), ProgressMonitor.none());
+    return alpha.contents().volume("vg0/" + name).orElseThrow();
+  }
+
+  private SnapshotCopyRun run() {
+    return new SnapshotCopyRun(place.changes(), place.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
+  }
+
+  private SnapshotCopyRun.Job job(Volume snapshot) throws StorageSystemException {
+    return job(AgentFixture.host(alpha), snapshot, AgentFixture.host(backup));
+  }
+
+  private static SnapshotCopyRun.Job job(ManagedHost from, Volume snapshot, ManagedHost to)
+      throws StorageSystemException {
+    var there = CopyTarget.on(to, Optional.empty());
+    return SnapshotCopyRun.Job.of(
+        from,
+        from.system().inventory(),
+        snapshot,
+        there,
+        there.freeName(from.name(), snapshot.name()),
+        new TreeSet<>(),
+        "copy-to-backup");
+  }
+
+  private CopyResult copy(Volume snapshot) throws StorageSystemException, IOException {
+    return run().copy(job(snapshot), ProgressMonitor.none());
+  }
+
+  @Test
+  void transferIsIncrementalAndAudited() throws StorageSystemException, IOException {
+    var monday = snapshot("monday");
+    var first = copy(monday);
+    assertThat(first.transferredBytes()).isEqualTo(8 * MIB);
+    assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
+    assertThat(backup.contents().volume("vg1/alpha.monday"))
+        .get()
+        .matches(Volume::isSnapshot)
+        .matches(copy -> home.equals(copy.origin()));
+
+    place.time.pass(Duration.ofDays(1));
+    alpha.overwrite(home, new VolumeRange(MIB, MIB));
+    var tuesday = snapshot("tuesday");
+    var job = job(tuesday);
+    assertThat(SnapshotCopyRun.summarize(run().dryRun(job)))
+        .isEqualTo("transfer 1 MiB, incremental from monday");
+    var second = copy(tuesday);
+    assertThat(SnapshotCopyRun.summarize(job, second))
+        .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB transferred, incremental from monday");
+    assertThat(alpha.holdsSame(tuesday.uuid(), backup, second.volume())).isTrue();
+    assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
+    assertThat(alpha.contents().volumes().stream().filter(SnapshotCopyRunTest::isHeld).map(Volume::name))
+        .as("only the last is held")
+        .containsExactly("tuesday");
+
+    assertThat(place.results("snapshot.copy"))
+        .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
+    assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(place.records("volume.tag").getFirst().entry().reason())
+        .startsWith("requested by anna: ");
+    assertThat(place.recorder().open("alpha")).isEmpty();
+    assertThat(place.recorder().open("backup")).isEmpty();
+  }
+
+  private static boolean isHeld(Volume volume) {
+    return volume.tags().contains("lumeo.hold=copy-to-backup");
+  }
+
+  @Test
+  void whatIsThereAlreadyIsNotCopiedAgain() throws StorageSystemException, IOException {
+    var monday = snapshot("monday");
+    var first = copy(monday);
+    var applied = backup.applied().size();
+    var job = job(monday);
+    assertThat(SnapshotCopyRun.summarize(run().dryRun(job))).contains("the copy already exists");
+    var again = run().copy(job, ProgressMonitor.none());
+    assertThat(again.volume()).isEqualTo(first.volume());
+    assertThat(SnapshotCopyRun.summarize(job, again))
+        .isEqualTo("unchanged: already on backup as vg1/home@alpha.monday");
+    assertThat(backup.applied()).hasSize(applied);
+  }
+
+  @Test
+  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs() throws StorageSystemException, IOException {
+    var monday = snapshot("monday");
+    copy(monday);
+    var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
+    var home = job(AgentFixture.host(backup), copy, AgentFixture.host(alpha));
+    assertThat(run().copy(home, ProgressMonitor.none()).volume()).isEqualTo(monday.uuid());
+    assertThat(copy.tags()).contains("lumeo.from=alpha:vg0/home");
+  }
+
+  @Test
+  void interruptedCopyResumes() throws StorageSystemException, IOException {
+    var monday = snapshot("monday");
+    var stopped =
+        new ProgressMonitor() {
+          private boolean isHalf;
+
+          @Override
+          public void report(String what, long done, long total) {
+            isHalf = done >= total / 2;
+          }
+
+          @Override
+          public boolean isCancelled() {
+            return isHalf;
+          }
+        };
+    assertThatThrownBy(() -> run().copy(job(monday), stopped))
+        .isInstanceOf(StorageSystemException.Cancelled.class)
+        .hasMessageContaining("the next attempt resumes");
+    assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
+    var copied = copy(monday);
+    assertThat(copied.name()).isEqualTo("alpha.monday");
+    assertThat(alpha.holdsSame(monday.uuid(), backup, copied.volume())).isTrue();
+    assertThat(backup.contents().volumes()).hasSize(1);
+  }
+
+  @Test
+  void whatCannotBeIsRefusedByADryRunToo() throws StorageSystemException, IOException {
+    alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
+    var large = job(snapshot("large"));
+    assertThatThrownBy(() -> run().dryRun(large)).hasMessageContaining("1 MiB more is needed");
+    assertThatThrownBy(() -> run().copy(large, ProgressMonitor.none()))
+        .isInstanceOf(StorageSystemException.OutOfSpace.class);
+    var monday = snapshot("monday");
+    assertThatThrownBy(() -> job(AgentFixture.host(alpha), monday, AgentFixture.host(alpha)))
+        .hasMessageContaining("choose another pool");
+    var host = AgentFixture.host(backup);
+    var helped =
+        new ManagedHost(host.settings(), host.system(), host.commands(), true, host.blockDevices());
+    var throughHelper = job(AgentFixture.host(alpha), monday, helped);
+    assertThatThrownBy(() -> run().dryRun(throughHelper))
+        .hasMessageContaining("cannot read the volumes of backup")
+        .hasMessageContaining("run it as root, or connect by ssh");
+    assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
+        .isInstanceOf(StorageSystemException.Refused.class);
+    assertThat(place.results("snapshot.copy"))
+        .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
+  }
+
+  @Test
+  void copyGoesToRequestedPool() throws StorageSystemException {
+    backup.thinPool("vg1", "slow", GIB, GIB);
+    var host = AgentFixture.host(backup);
+    assertThatThrownBy(() -> CopyTarget.on(host, Optional.empty()))
+        .hasMessageContaining("specify one of: vg1/copies, vg1/slow");
+    assertThatThrownBy(() -> CopyTarget.on(host, Optional.of("vg1/quick")))
+        .hasMessageContaining("no thin pool vg1/quick to hold copies; it has vg1/copies, vg1/slow");
+    var slow = CopyTarget.on(host, Optional.of("vg1/slow"));
+    assertThat(slow.pool().name()).isEqualTo("slow");
+    assertThat(CopyTarget.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
+    assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
+    backup.thinVolume("slow", "a.x", GIB);
+    assertThat(CopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
+    assertThat(slow.freeName("a".repeat(200), "home-20260301T120000Z"))
+        .hasSizeLessThan(127)
+        .endsWith("a.home-20260301T120000Z");
+  }
+}

@@ -1,0 +1,454 @@
+package io.lumeo.agent.runs;
+
+import static io.lumeo.agent.AgentFixture.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.MemorySystem.Mishap;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A policy's snapshots are kept on another host too, whatever happens to the line between them.
+class SnapshotReplicatorTest {
+  private static final String ID = "p.on.backup";
+  private static final String HELD = "lumeo.hold=" + ID;
+  private static final String BACKUP =
+      """
+        - name: backup
+          kind: lvm
+          ssh: backup
+      """;
+  private static final String POLICY =
+      """
+      policies:
+        - id: p
+          volumes:
+            - host: host
+              name: h*
+          schedule: 30 2 * * *
+      """;
+  private static final String COPIES =
+      """
+          copies:
+            - to: backup
+              pool: vg1/copies
+              retention: {daily: 5, weekly: 0, monthly: 3}
+      """;
+
+  @TempDir Path directory;
+
+  private AgentFixture place;
+  private Configuration configuration;
+  private MemorySystem source;
+  private MemorySystem backup;
+  private String home;
+  private SnapshotReplicator copying;
+  private SnapshotReplicator copyingOfBackup;
+  private SnapshotScheduler protection;
+  private SnapshotScheduler protectionOfBackup;
+
+  @BeforeEach
+  void begin() throws IOException {
+    place = new AgentFixture(directory);
+    source =
+        new MemorySystem("host", place.time)
+            .group("vg0", 100 * GIB)
+            .thinPool("vg0", "thin", 50 * GIB, GIB);
+    backup =
+        new MemorySystem("backup", place.time)
+            .group("vg1", 100 * GIB)
+            .thinPool("vg1", "copies", 50 * GIB, GIB);
+    home = source.thinVolume("thin", "home", GIB);
+    source.overwrite(home, new VolumeRange(0, 1 << 20));
+    configure(POLICY + COPIES);
+    start();
+  }
+
+  private void configure(String policies) {
+    configuration = place.configure(BACKUP + policies);
+  }
+
+  /// As a new process begins.
+  private void start() throws IOException {
+    copying = copying(source);
+    copyingOfBackup = copying(backup);
+    protection = protection(source);
+    protectionOfBackup = protection(backup);
+  }
+
+  private SnapshotReplicator copying(MemorySystem system) {
+    return new SnapshotReplicator(
+        place.on(AgentFixture.host(system)),
+        name -> Optional.of(name).filter("backup"::equals).map(_ -> AgentFixture.host(backup)));
+  }
+
+  private SnapshotScheduler protection(MemorySystem system) throws IOException {
+
+    return new SnapshotScheduler(place.on(AgentFixture.host(system)));
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    place.close();
+  }
+
+  private void protect() throws Exception {
+    for (var host : List.of("host", "backup")) {
+      var terms = configuration.policiesOn(host).stream().map(ResolvedPolicy::of).toList();
+      (host.equals("host") ? protection : protectionOfBackup).round(terms);
+    }
+  }
+
+  /// Copies until nothing is left to copy now.
+  private Instant copy() throws Exception {
+    var next = copying.round();
+    while (!next.isAfter(place.time.instant())) {
+      next = copying.round();
+    }
+    return next;
+  }
+
+  private void nextDay() throws Exception {
+    place.time.pass(Duration.ofDays(1));
+    protect();
+  }
+
+  private List<Volume> copies() {
+    return VolumeSelection.snapshotVolumes(backup.contents()).toList();
+  }
+
+  private List<String> held() {
+    return source.contents().volumes().stream()
+        .filter(volume -> volume.tags().contains(HELD))
+        .map(Volume::name)
+        .toList();
+  }
+
+  @Test
+  void aScheduledComparisonReplacesADamagedCopyAndAlertsUntilItIsDeleted() throws Exception {
+    configure(POLICY + COPIES + "        comparison: {schedule: 0 4 * * *}\n");
+    protect();
+    for (int day = 0; day < 2; day++) {
+      nextDay();
+      copy();
+    }
+    var damaged = copies().getLast();
+    int count = copies().size();
+    backup.corrupt(damaged.uuid(), 0);
+
+    place.time.pass(Duration.ofDays(1));
+    copy();
+
+    assertThat(copies())
+        .hasSize(count)
+        .allMatch(copy ->
+            source.holdsSame(VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
+    assertThat(place.problems().all())
+        .singleElement()
+        .asString()
+        .contains("differ from their source", damaged.name());
+
+    backup.apply(backup.plan(new Change.Delete(damaged.uuid())), ProgressMonitor.none());
+    copy();
+    assertThat(place.problems().all()).isEmpty();
+  }
+
+  /// There, by whoever verifies that host's own snapshots.
+  @Test
+  void copiesAreVerifiedOnTarget() throws Exception {
+    configure(POLICY + COPIES + "        verification: {schedule: 0 4 * * *}\n");
+    var upkeep = new ScheduledMaintenance(place.on(AgentFixture.host(backup)));
+    for (int day = 0; day < 3; day++) {
+      nextDay();
+      copy();
+      upkeep.round(
+          configuration.policiesOn("backup").stream().map(ResolvedPolicy::of).toList(), List.of());
+    }
+    assertThat(backup.inspections())
+        .isNotEmpty()
+        .allMatch(look ->
+            copies().stream().map(Volume::uuid).anyMatch(copy -> copy.equals(look.snapshot())));
+  }
+
+  @Test
+  void whatAPolicyMakesIsCopiedAndKeptByRulesOfItsOwn() throws Exception {
+    protect();
+    for (int day = 0; day < 8; day++) {
+      nextDay();
+      copy();
+    }
+    protect();
+    assertThat(copies()).hasSize(6); // five days and the last of a month before
+    var newest = copies().getLast();
+    assertThat(newest.name()).isEqualTo("host.home-p-20260309T023000Z");
+    assertThat(newest.origin()).isEqualTo(home);
+    assertThat(held()).containsExactly("home-p-20260309T023000Z");
+    assertThat(place.runs().handledUpTo(RecurringTask.copy(ID), "host", Instant.MAX))
+        .isEqualTo(newest.createdAt());
+    assertThat(place.problems().all()).isEmpty();
+    var trashed = place.records("snapshot.delete").getFirst().entry();
+    assertThat(trashed.actor()).isEqualTo("policy:" + ID);
+    assertThat(trashed.reason()).contains("past the 5 daily that are kept");
+  }
+
+  @Test
+  void whatWasMissedIsMadeUpForAsFarAsItWouldBeKept() throws Exception {
+    protect();
+    for (int day = 0; day < 7; day++) {
+      nextDay();
+    }
+    assertThat(copies()).isEmpty();
+    copy();
+    assertThat(copies().stream().map(Volume::name))
+        .as("the oldest first, and none that would be deleted at once")
+        .containsExactly(
+            "host.home-p-20260304T023000Z",
+            "host.home-p-20260305T023000Z",
+            "host.home-p-20260306T023000Z",
+            "host.home-p-20260307T023000Z",
+            "host.home-p-20260308T023000Z");
+  }
+
+  @Test
+  void aLineThatIsCutIsTriedAgainWithGrowingPauses() throws Exception {
+    protect();
+    nextDay();
+    backup.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    var pauses = new ArrayList<Long>();
+    for (int attempt = 0; attempt < 8; attempt++) {
+      var next = copy();
+      pauses.add(Duration.between(place.time.instant(), next).toMinutes());
+      assertThat(copying.round()).as("nobody is asked in the meantime").isEqualTo(next);
+      place.time.passUntil(next);
+    }
+    assertThat(pauses).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L);
+    assertThat(place.problems().of("host"))
+        .singleElement()
+        .matches(problem -> problem.code() == ProblemCode.COPY_FAILED)
+        .matches(problem -> problem.subject().equals(ID))
+        .matches(problem -> problem.detail().equals("backup does not answer"));
+    assertThat(CopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
+        .as("alerts and reports hear of it, though it was never reached")
+        .singleElement()
+        .matches(standing -> standing.upTo() == null);
+    backup.reliable();
+    copy();
+    assertThat(copies()).hasSize(1);
+    assertThat(place.problems().all()).isEmpty();
+  }
+
+  @Test
+  void oneVolumeThatCannotBeCopiedKeepsNoOtherFromIt() throws Exception {
+    source.thickVolume("vg0", "huge", GIB);
+    source.thinVolume("thin", "hall", GIB);
+    protect();
+    nextDay();
+    copy();
+    assertThat(copies()).hasSize(2);
+    assertThat(place.problems().of("host"))
+        .singleElement()
+        .extracting(Problem::detail)
+        .asString()
+        .startsWith("vg0/huge-p-20260302T023000Z is a classic snapshot, and only thin ones")
+        .endsWith("leave its volume out of this policy");
+  }
+
+  @Test
+  void whatIsNotWantedAnyMoreIsTidiedUp() throws Exception {
+    protect();
+    nextDay();
+    copy();
+    nextDay();
+    cutInTheMiddle();
+    assertThat(held()).hasSize(2);
+    assertThat(half()).hasSize(1);
+    configure(POLICY);
+    copy();
+    copyingOfBackup.round();
+    assertThat(held()).isEmpty();
+    assertThat(half()).isEmpty();
+    assertThat(copies()).as("copies are for a person to delete").hasSize(1);
+    assertThat(place.records("snapshot.release").getFirst().entry().reason())
+        .contains("is no longer held by p.on.backup: policy p is no longer copied there");
+    assertThat(RetentionRun.orphanedSnapshots(backup.contents(), configuration.policyIds()))
+        .containsOnlyKeys(ID);
+    assertThat(place.problems().all()).isEmpty();
+  }
+
+  @Test
+  void ofAVolumeThatIsNoLongerThePolicysNothingStaysHeld() throws Exception {
+    protect();
+    nextDay();
+    copy();
+    assertThat(held()).hasSize(1);
+    configure((POLICY + COPIES).replace("name: h*", "name: other"));
+    copy();
+    assertThat(held()).isEmpty();
+  }
+
+  /// The line is cut while bytes are on their way.
+  private void cutInTheMiddle() throws Exception {
+    source.overwrite(home, new VolumeRange(0, 1 << 20));
+    place.time.pass(Duration.ofDays(1));
+    protect();
+    var random =
+        new Random() {
+          private static final long serialVersionUID = 1;
+
+          @Override
+          public double nextDouble() {
+            return half().isEmpty() ? 1 : 0;
+          }
+        };
+    backup.unreliable(random, 0.5, EnumSet.of(Mishap.IS_NOT_REACHED));
+    copying.round();
+    backup.reliable();
+  }
+
+  private List<Volume> half() {
+    return backup.contents().volumes().stream()
+        .filter(volume -> VolumeTags.isIncompleteCopy(volume.tags()))
+        .toList();
+  }
+
+  /// Months in which both hosts fail in every way there is. Whenever they are well for a while,
+  /// just that is there which the retention wants, and it holds what it should.
+  @SeededTest(seeds = 1)
+  void monthsOfCutLinesLoseNothingAndLeaveNothingBehind(Random random) throws Exception {
+    var made = new TreeMap<Instant, String>();
+    protect();
+    for (int day = 1; day <= 250; day++) {
+      if (random.nextInt(12) == 0) {
+        source.overwrite(home, new VolumeRange(random.nextInt(40) * 65536L, 65536));
+      }
+      nextDay();
+      source.contents().volumes().stream()
+          .filter(Volume::isSnapshot)
+          .forEach(snapshot -> made.put(snapshot.createdAt(), snapshot.uuid()));
+      var isBad = day % 6 != 0 && random.nextInt(3) == 0;
+      if (isBad) {
+        copyBadly(random);
+      } else if (day % 6 == 0) {
+        settle();
+        place.time.pass(Duration.ofHours(1)); // whatever was left alone is tried again
+        copy();
+        protect();
+        expectWhatIsWanted(made);
+      }
+    }
+    var completed =
+        backup.applied().stream()
+            .map(io.lumeo.storage.plan.Plan::change)
+            .filter(Change.CompleteCopy.class::isInstance)
+            .toList();
+    assertThat(completed).hasSizeGreaterThan(110).doesNotHaveDuplicates();
+    assertThat(place.isIntact()).isTrue();
+    assertThat(place.results("snapshot.copy")).contains(AuditResult.FAILED, AuditResult.DONE);
+  }
+
+  private void copyBadly(Random random) throws Exception {
+    for (var system : List.of(source, backup)) {
+      system.unreliable(random, 0.1, EnumSet.allOf(Mishap.class));
+    }
+    try {
+      copying.round();
+    } catch (MemorySystem.Crash crash) {
+      place.restart();
+      start();
+    } catch (StorageSystemException | RuntimeException failure) {
+      assertThat(failure).hasMessageNotContaining("null"); // the loop tells it
+    } finally {
+      source.reliable();
+      backup.reliable();
+    }
+  }
+
+  private void settle() throws Exception {
+    for (var system : List.of(source, backup)) {
+      assertThat(new PlanRecovery(AgentFixture.host(system), place.state()).recover()).isTrue();
+    }
+  }
+
+  private void expectWhatIsWanted(TreeMap<Instant, String> made) {
+    var wanted = new TreeSet<String>();
+    keep(made, 5, LocalDate::toString, wanted);
+    keep(made, 3, day -> day.getYear() + "/" + day.getMonthValue(), wanted);
+    var there = new TreeSet<String>();
+    for (var copy : copies()) {
+      var snapshot = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
+      there.add(snapshot);
+      if (source.contents().volume(snapshot).isPresent()) {
+        assertThat(source.holdsSame(snapshot, backup, copy.uuid())).isTrue();
+      }
+    }
+    assertThat(there).isEqualTo(wanted);
+    assertThat(half()).isEmpty();
+    assertThat(held()).hasSize(1);
+    assertThat(place.problems().all()).isEmpty();
+  }
+
+  /// The newest of the last so many days or months, in the simplest way there is.
+  private static void keep(
+      TreeMap<Instant, String> made,
+      int count,
+      Function<LocalDate, String> bucket,
+      Set<String> wanted) {
+    var taken = new TreeSet<String>();
+    for (var snapshot : made.descendingMap().entrySet()) {
+      var day = snapshot.getKey().atZone(ZoneOffset.UTC).toLocalDate();
+      if (taken.size() < count && taken.add(bucket.apply(day))) {
+        wanted.add(snapshot.getValue());
+      }
+    }
+  }
+
+  @Test
+  void aCopyThatWasMadeWritableIsReleasedAndCopiedAgain() throws Exception {
+    protect();
+    place.time.pass(Duration.ofDays(1));
+    protect();
+    copy();
+    var used = backup.contents().volumes().getFirst().uuid();
+    backup.setReadOnly(used, false);
+
+    protect();
+    copy();
+
+    assertThat(backup.contents().volumes())
+        .hasSize(2)
+        .filteredOn(copy -> !VolumeTags.hasPolicy(copy.tags()))
+        .extracting(Volume::uuid)
+        .containsExactly(used);
+  }
+}

@@ -1,0 +1,312 @@
+package io.lumeo.alerts;
+
+import io.lumeo.alerts.AlertStore.OutboxEntry;
+import io.lumeo.alerts.AlertStore.OutgoingMessage;
+import io.lumeo.alerts.channel.AddressFilter;
+import io.lumeo.alerts.channel.AlertJson;
+import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.alerts.channel.ChannelContext;
+import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.DeliveryException;
+import io.lumeo.alerts.channel.HeartbeatPing;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.alerts.channel.WebhookSender;
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.state.StateException;
+import io.lumeo.storage.health.RemedyAdvisor;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The alerting service: evaluates observations, stores alerts in the state file and delivers
+/// notifications. The caller supplies the time: it calls [#evaluate] at each poll, and [#deliver] when
+/// that says so.
+///
+/// Delivery is at least once, across crashes, in order per channel, until the retries are used up;
+/// every attempt is reported. Safe for use by several threads.
+public final class AlertEngine {
+  private static final Duration RESEND_INTERVAL = Duration.ofMinutes(1);
+  private static final WebhookSender PINGER =
+      WebhookSender.withTimeout(Duration.ofSeconds(10), AddressFilter.ANY);
+  private static final Duration SILENCE_RETENTION = Duration.ofDays(90);
+  private static final String STANDING = "standing";
+  private static final String PING = "ping/";
+
+  private final AlertStore store;
+  private final AlertCache cache;
+  private final ChannelContext context;
+  private final InstantSource clock;
+  private final Consumer<DeliveryAttempt> log;
+  private final ReentrantLock evaluationLock = new ReentrantLock();
+  private final ReentrantLock deliveryLock = new ReentrantLock();
+  private final Map<String, ChannelStats> counts = new ConcurrentHashMap<>();
+  private volatile Config setup;
+  private @Nullable Instant resentAt;
+
+  /// The configuration of the alert service.
+  ///
+  /// @param pings the heartbeat URL of each policy
+  public record Config(
+      AlertSettings settings, List<NotificationChannel> channels, Map<String, SecretSource> pings) {
+    Optional<NotificationChannel> channel(String name) {
+      return channels.stream().filter(channel -> channel.name().equals(name)).findFirst();
+    }
+
+    boolean has(String receiver) {
+      return receiver.startsWith(PING)
+          ? pings.containsKey(receiver.substring(PING.length()))
+          : channel(receiver).isPresent();
+    }
+  }
+
+  private record ChannelStats(long delivered, long failed, boolean isFailing) {
+    ChannelStats plus(DeliveryAttempt.Result result) {
+      var arrived = result == DeliveryAttempt.Result.DELIVERED;
+      return new ChannelStats(delivered + (arrived ? 1 : 0), failed + (arrived ? 0 : 1), !arrived);
+    }
+  }
+
+  /// Creates the service and resumes from the stored state.
+  ///
+  /// @param log receives each delivery attempt
+  /// @throws StateException if a newer version wrote the state file
+  public AlertEngine(StateDatabase database, Config setup, ChannelContext context, Consumer<DeliveryAttempt> log)
+      throws StateException {
+    this.store = AlertStore.open(database);
+    this.cache = new AlertCache(store);
+    this.setup = setup;
+    this.context = context;
+    this.clock = context.clock();
+    this.log = log;
+    store.failing().forEach(receiver -> counts.put(receiver, new ChannelStats(0, 0, true)));
+  }
+
+  /// Switches to another configuration. Messages queued for a removed channel are dropped.
+  public void reconfigure(Config other) {
+    setup = other;
+  }
+
+  /// Evaluates once, and stores the alerts and their notifications.
+  ///
+  /// @param advisors by the name of a host; none for one that does not answer
+  public void evaluate(List<MetricSample> observations, Function<String, Optional<RemedyAdvisor>> advisors) {
+    evaluationLock.lock();
+    try {
+      var now = clock.instant();
+      var current = setup;
+      var before = cache.state();
+      var evaluation =
+          AlertEvaluator.evaluate(
+              before, observations, advisors, store.withSilences(current.settings()), now);
+      var posts = posts(evaluation, current, now);
+      if (!posts.isEmpty() || !evaluation.state().equals(before) || cache.isBehind()) {
+        cache.save(evaluation.state(), posts, now);
+      }
+
+    } finally {
+      evaluationLock.unlock();
+    }
+  }
+
+  private List<OutgoingMessage> posts(AlertEvaluation evaluation, Config current, Instant now) {
+    var posts = new ArrayList<OutgoingMessage>();
+    evaluation.message().ifPresent(message -> posts.addAll(posts(message, current, _ -> true)));
+    if (resentAt == null || resentAt.isAfter(now) || !resentAt.plus(RESEND_INTERVAL).isAfter(now)) {
+      var standing = new AlertMessage(STANDING, now, evaluation.firing());
+      posts.addAll(posts(standing, current, NotificationChannel::requiresResend));
+      resentAt = now;
+    }
+    return posts;
+  }
+
+  /// For each wanted channel, the part of a message that is routed to it.
+  private static List<OutgoingMessage> posts(AlertMessage message, Config current, Predicate<NotificationChannel> wanted) {
+    var routes = current.settings().routes();
+    var posts = new ArrayList<OutgoingMessage>();
+    for (var channel : current.channels()) {
+      var notices =
+          message.notices().stream()
+              .filter(notice -> routes.of(notice.alert().rule()).contains(channel.name()))
+              .toList();
+      if (wanted.test(channel) && !notices.isEmpty()) {
+        var part = new AlertMessage(message.id(), message.at(), notices);
+        posts.add(new OutgoingMessage(channel.name(), part.id(), Json.writeString(part)));
+      }
+    }
+    return posts;
+  }
+
+  /// Sends [events][AlertNotification#info] in one message, unless they are silenced.
+  public void sendEvents(List<AlertNotification> events) {
+    if (events.isEmpty()) {
+      return;
+    }
+    var now = clock.instant();
+    var silences = silences();
+    var notices =
+        events.stream()
+            .filter(notice ->
+                silences.stream()
+                    .noneMatch(silence -> silence.covers(notice.alert(), notice.severity(), now)))
+            .toList();
+    var id = "%d-%s".formatted(now.toEpochMilli(), events.getFirst().alert().fingerprint());
+    posts(new AlertMessage(id, now, notices), setup, _ -> true).forEach(post -> cache.put(post, now));
+  }
+
+  /// Queues a heartbeat, if the policy has a ping URL.
+  public void ping(HeartbeatPing ping) {
+    if (setup.pings().containsKey(ping.policy())) {
+      cache.put(
+          new OutgoingMessage(PING + ping.policy(), ping.kind() + "-" + ping.at(), ping.detail()),
+          clock.instant());
+    }
+  }
+
+  /// Delivers all that is due, in order per receiver and in parallel across receivers, and waits
+  /// for it. One call never sends a message twice.
+  ///
+  /// @return when something will be due next; nothing if all is delivered
+  public Optional<Instant> deliver() {
+    deliveryLock.lock();
+    try {
+      var tried = new HashSet<Long>();
+      for (var due = due(tried); !due.isEmpty(); due = due(tried)) {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+          due.forEach(entry -> threads.execute(() -> deliver(entry)));
+        }
+      }
+      return cache.heads().stream().map(OutboxEntry::due).min(Comparator.naturalOrder());
+    } finally {
+      deliveryLock.unlock();
+    }
+  }
+
+  private List<OutboxEntry> due(Set<Long> tried) {
+    var now = clock.instant();
+    return cache.heads().stream()
+        .filter(entry -> !entry.due().isAfter(now) && tried.add(entry.number()))
+        .toList();
+  }
+
+  private void deliver(OutboxEntry entry) {
+    var receiver = entry.receiver();
+    int retries = setup.channel(receiver).map(NotificationChannel::retries).orElse(NotificationChannel.DEFAULT_RETRIES);
+    var delivery =
+        DeliveryAttempt.attempt(
+            receiver,
+            entry.message(),
+            entry.attempts() + 1,
+            retries,
+            entry.queuedAt(),
+            clock.instant(),
+            () -> send(entry));
+    delivery.retryAt().ifPresentOrElse(at -> cache.delay(entry, at), () -> cache.remove(entry));
+    var before = counts.getOrDefault(receiver, new ChannelStats(0, 0, false));
+    var after = before.plus(delivery.result()); // of one receiver there is one delivery at a time
+    counts.put(receiver, after);
+    if (after.isFailing() != before.isFailing()) {
+      cache.recordFailing(receiver, after.isFailing());
+    }
+    log.accept(delivery);
+  }
+
+  private void send(OutboxEntry entry) throws DeliveryException {
+    try {
+      if (entry.receiver().startsWith(PING)) {
+        sendPing(entry.receiver().substring(PING.length()), entry);
+      } else {
+        setup
+            .channel(entry.receiver())
+            .orElseThrow(() -> DeliveryException.permanent("the channel no longer exists"))
+            .deliver(AlertJson.parseStored(entry.body(), AlertMessage.class), context);
+      }
+    } catch (InvalidJsonException e) {
+      throw DeliveryException.permanent("the queued message cannot be read: " + e.getMessage());
+    } catch (RuntimeException e) {
+      // An unreadable or unsendable entry must not block the others.
+      throw DeliveryException.permanent("cannot send the message: " + e.getClass().getName());
+    }
+  }
+
+  private void sendPing(String policy, OutboxEntry entry) throws DeliveryException {
+    var address = setup.pings().get(policy);
+    if (address == null) {
+      throw DeliveryException.permanent("the policy no longer has a ping URL");
+    }
+    var kind = HeartbeatPing.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
+    PINGER.ping(context.address("of policy " + policy, address), kind, entry.body());
+  }
+
+  /// All firing, pending and recently resolved alerts.
+  public List<Alert> alerts() {
+    return cache.state().alerts();
+  }
+
+  /// The alerts with their display details, firing ones first.
+  public List<AlertDetails> details() {
+    return AlertEvaluator.known(cache.state(), store.withSilences(setup.settings()), clock.instant());
+  }
+
+  /// The status of everything, as of the last evaluation.
+  public HealthOverview statuses() {
+    return new HealthOverview(setup.settings().rules(), details());
+  }
+
+  /// The silences of the configuration and those that were added, ended ones included.
+  public List<Silence> silences() {
+    return store.withSilences(setup.settings()).silences();
+  }
+
+  /// Adds a silence, in place of one with the same id.
+  public void silence(Silence silence) {
+    store.deleteSilencesBefore(clock.instant().minus(SILENCE_RETENTION));
+    store.add(silence);
+  }
+
+  /// Ends a silence, and says whether there was one.
+  public boolean endSilence(String id) {
+    return store.removeSilence(id);
+  }
+
+  /// Whether the state file is unwritable, so that alerts are in memory only.
+  public boolean isStateBehind() {
+    return cache.isBehind();
+  }
+
+  /// How deliveries went since the start, as observations.
+  public List<MetricSample> observations() {
+    var observations = new ArrayList<MetricSample>();
+    var current = setup;
+    counts.forEach((channel, count) -> {
+      if (!current.has(channel)) {
+        return; // the channel was removed from the configuration
+      }
+      var labels = new HashMap<>(Map.of("channel", channel));
+      observations.add(Metric.ALERT_CHANNEL_FAILING.of(labels, count.isFailing()));
+      labels.put("result", "delivered");
+      observations.add(Metric.ALERTS_SENT_TOTAL.of(labels, (double) count.delivered()));
+      labels.put("result", "failed");
+      observations.add(Metric.ALERTS_SENT_TOTAL.of(labels, (double) count.failed()));
+    });
+    return observations;
+  }
+}

@@ -1,0 +1,125 @@
+package io.lumeo.alerts;
+
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The [DisplayStatus] of every system, pool and volume at one moment, and the thresholds in force.
+///
+/// A status is the worst of the health that the driver reports, a pool's usage, and the conditions
+/// of alerts that hold now. Hold times delay notifications only. Silenced alerts count: a silence
+/// stops messages, not the problem.
+public final class HealthOverview {
+  private final List<AlertRule> rules;
+  private final Map<String, DisplayStatus> systems = new HashMap<>();
+  private final Map<List<String>, DisplayStatus> subjects = new HashMap<>();
+
+  /// The state of one pool or volume, with its name and the reason.
+  public record Condition(DisplayStatus status, String object, String reason) {}
+
+  /// @param rules those in force
+  public HealthOverview(List<AlertRule> rules, List<AlertDetails> alerts) {
+    this.rules = List.copyOf(rules);
+    for (var known : alerts) {
+      var alert = known.alert();
+      systems.merge(alert.system(), known.status(), DisplayStatus::or);
+      subjects.merge(List.of(alert.system(), alert.subject()), known.status(), DisplayStatus::or);
+    }
+  }
+
+  /// The worst status of all alerts, including those without a system.
+  public DisplayStatus overall() {
+    return systems.values().stream().reduce(DisplayStatus.OK, DisplayStatus::or);
+  }
+
+  /// The status of a system, including its pools and volumes.
+  public DisplayStatus of(Inventory inventory) {
+    return unreported(inventory).map(Condition::status).orElse(of(inventory.system()));
+  }
+
+  /// The worst status of a system's alerts.
+  public DisplayStatus of(String system) {
+    return systems.getOrDefault(system, DisplayStatus.OK);
+  }
+
+  /// The status of a pool, excluding its volumes.
+  public DisplayStatus of(String system, Pool pool) {
+    return of(system, pool.uuid()).or(DisplayStatus.of(pool.health())).or(usage(pool));
+  }
+
+  /// The status of a volume and its file system.
+  public DisplayStatus of(String system, Volume volume) {
+    return of(system, volume.uuid()).or(DisplayStatus.of(volume.health()));
+  }
+
+  private DisplayStatus of(String system, String uuid) {
+    return subjects.getOrDefault(List.of(system, uuid), DisplayStatus.OK);
+  }
+
+  /// The worst condition in an inventory, if no alert of its system reports one as bad yet.
+  public Optional<Condition> unreported(Inventory inventory) {
+    var found = new ArrayList<Condition>();
+    for (var pool : inventory.pools()) {
+      var name = inventory.nameOf(pool);
+      found.add(new Condition(DisplayStatus.of(pool.health()), name, pool.health().reason()));
+      found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
+    }
+    for (var volume : inventory.volumes()) {
+      var health = volume.health();
+      if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
+        found.add(
+            new Condition(DisplayStatus.of(health), inventory.displayNameOf(volume), health.reason()));
+      }
+    }
+    return found.stream()
+        .max(Comparator.comparing(Condition::status))
+        .filter(worst -> worst.status().compareTo(of(inventory.system())) > 0);
+  }
+
+  /// The status of a pool's data and metadata usage.
+  public DisplayStatus usage(Pool pool) {
+    if (!pool.isThin()) {
+      return DisplayStatus.OK;
+    }
+    var metadata = pool.metadata();
+    return poolData()
+        .status(pool.data().ratio())
+        .or(metadata == null ? DisplayStatus.OK : poolMetadata().status(metadata.ratio()));
+  }
+
+  /// The thresholds for thin pool data.
+  public UsageThresholds poolData() {
+    return thresholds(ProblemCode.POOL_DATA_FULL);
+  }
+
+  /// The thresholds for thin pool metadata.
+  public UsageThresholds poolMetadata() {
+    return thresholds(ProblemCode.POOL_METADATA_FULL);
+  }
+
+  /// The thresholds for the store of a classic snapshot.
+  public UsageThresholds snapshotStore() {
+    return thresholds(ProblemCode.SNAPSHOT_FULL);
+  }
+
+  /// The thresholds for a mounted file system.
+  public UsageThresholds fileSystem() {
+    return thresholds(ProblemCode.FILE_SYSTEM_FULL);
+  }
+
+  private UsageThresholds thresholds(ProblemCode code) {
+    return rules.stream()
+        .filter(rule -> rule.code() == code)
+        .findFirst()
+        .map(UsageThresholds::of)
+        .orElse(UsageThresholds.NONE);
+  }
+}

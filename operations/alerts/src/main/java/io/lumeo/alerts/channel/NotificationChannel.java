@@ -1,0 +1,54 @@
+package io.lumeo.alerts.channel;
+
+import io.lumeo.alerts.AlertText;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotification;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// A notification channel, as it is configured. Implementations are thread-safe, enforce their own
+/// timeout and keep secrets out of exceptions.
+
+public interface NotificationChannel {
+  /// Twelve attempts in about three hours.
+  int DEFAULT_RETRIES = 11;
+
+  /// The name it has in the configuration.
+  String name();
+
+  /// Delivers a message. It may come twice with the same id, since the first try may have arrived
+  /// unacknowledged.
+  ///
+  /// @throws DeliveryException if the receiver did not take it
+  void deliver(AlertMessage message, ChannelContext context) throws DeliveryException;
+
+  /// How often a failed delivery is tried again.
+  default int retries() {
+    return DEFAULT_RETRIES;
+  }
+
+  /// The secrets that it reads.
+  default Stream<SecretSource> secrets() {
+    return Stream.of();
+  }
+
+  /// Whether it wants all firing alerts at each evaluation, because the receiver expires those that
+  /// are not resent.
+  default boolean requiresResend() {
+    return false;
+  }
+
+  /// Sends a test message immediately, without retries.
+  default DeliveryAttempt test(ChannelContext context) {
+    var now = context.clock().instant();
+    var text =
+        new AlertText(
+            "This is a test of channel " + name(),
+            "This message was sent to check that notifications arrive.",
+            List.of("No action is required."));
+    var notice = AlertNotification.info("Test", Map.of("channel", name()), text, now);
+    var message = new AlertMessage("test-" + now.toEpochMilli(), now, List.of(notice));
+    return DeliveryAttempt.attempt(name(), message.id(), 1, 0, now, now, () -> deliver(message, context));
+  }
+}

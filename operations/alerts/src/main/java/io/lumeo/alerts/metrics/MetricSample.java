@@ -1,0 +1,53 @@
+package io.lumeo.alerts.metrics;
+
+import io.lumeo.problem.Remedy;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// One sample of a metric for one subject: the input of rules and of the metrics page.
+///
+/// @param metric the id of a [Metric], in base units: bytes, seconds, ratios
+/// @param labels identify the series: `host`, `vg`, `pool`, `lv`, `policy` and so on
+/// @param because the cause, for notifications, in lower case without a period; empty if unknown
+/// @param subject the UUID of the pool or volume; empty for anything else
+/// @param remedies the remedies that a health check recommends
+public record MetricSample(
+    String metric,
+    SortedMap<String, String> labels,
+    double value,
+    String because,
+    String subject,
+    List<Remedy> remedies) {
+
+  public MetricSample {
+    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+  }
+
+  /// Creates a sample with the given labels.
+  public static MetricSample of(String metric, Map<String, String> labels, double value) {
+    var sorted = labels instanceof SortedMap<String, String> any ? any : new TreeMap<>(labels);
+    return new MetricSample(metric, sorted, value, "", "", List.of());
+  }
+
+  /// Returns a copy with the given reason.
+  public MetricSample because(String reason) {
+    return new MetricSample(metric, labels, value, reason, subject, remedies);
+  }
+
+  /// Returns a copy for the pool or volume with the given UUID.
+  public MetricSample withSubject(String uuid) {
+    return new MetricSample(metric, labels, value, because, uuid, remedies);
+  }
+
+  public MetricSample withValue(double other) {
+    return new MetricSample(metric, labels, other, because, subject, remedies);
+  }
+
+  /// Whether it carries all of these labels with these values.
+  public boolean has(Map<String, String> wanted) {
+    return labels.entrySet().containsAll(wanted.entrySet());
+  }
+}

@@ -1,0 +1,25 @@
+package io.lumeo.audit;
+
+import io.lumeo.state.PostgresAddress;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.PostgresServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Runs the inherited tests against PostgreSQL.
+@Nightly
+class ConcurrentAuditWritersInPostgresIT extends ConcurrentAuditWritersTest {
+  private final StateLocation place =
+      new PostgresDatabase(
+          PostgresAddress.parse(PostgresServer.shared().newDatabase()),
+          () -> Optional.of(PostgresServer.PASSWORD),
+          Path.of("none"));
+
+  @Override
+  AuditLogFixture journal(boolean anchored, long rotateAtBytes) throws IOException {
+    return new AuditLogFixture(directory, place, anchored, rotateAtBytes);
+  }
+}

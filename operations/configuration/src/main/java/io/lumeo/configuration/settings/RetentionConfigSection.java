@@ -1,0 +1,115 @@
+package io.lumeo.configuration.settings;
+
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionPolicy;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+/// The definition of the `retention:` configuration section, which yields a [RetentionPolicy].
+public final class RetentionConfigSection {
+  private static final ConfigScalarType<Integer> COUNT = ConfigTypes.integer(0, RetentionPolicy.MAX_KEPT);
+  private static final String PERIODS = "keep one snapshot for each of the last N %s that have one";
+  private static final List<String> RULES =
+      List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
+
+  /// Yields the unbound values, because the id and the zone are those of the policy.
+  public static final ConfigSection<ConfigValues> SECTION =
+      new ConfigSection<>(
+              "retention",
+              "Retention rules; a snapshot is kept if any rule keeps it",
+              values -> values)
+          .withDefault("hourly", COUNT, "0", PERIODS.formatted("hours"))
+          .withDefault("daily", COUNT, "7", PERIODS.formatted("days"))
+          .withDefault("weekly", COUNT, "4", PERIODS.formatted("ISO weeks"))
+          .withDefault("monthly", COUNT, "12", PERIODS.formatted("months"))
+          .withDefault("quarterly", COUNT, "0", PERIODS.formatted("quarters"))
+          .withDefault("yearly", COUNT, "0", PERIODS.formatted("years"))
+          .withDefault("last", COUNT, "0", "keep the latest N snapshots, regardless of age")
+          .optional(
+              "within",
+              ConfigTypes.DURATION.where(Duration::isPositive, "must be greater than 0"),
+              "keep all snapshots younger than this")
+          .withDefault(
+              "minKeep",
+              ConfigTypes.integer(1, RetentionPolicy.MAX_KEPT),
+              "2",
+              "the minimum number of snapshots to keep, regardless of age")
+          .withDefault(
+              "limit",
+              ConfigTypes.integer(1, RetentionPolicy.MAX_KEPT),
+              "1000",
+              "stop creating snapshots when a volume has this many")
+          .withDefault(
+              "clockLimit",
+              ConfigTypes.duration("1m", "365d"),
+              "6h",
+              "suspend deletion after a clock jump larger than this")
+          .withDefault(
+              "keep",
+              ConfigTypes.oneOf(RetentionPolicy.Pick.class),
+              "newest",
+              "which snapshot of an hour, day, week … is kept")
+          .withCheck(RetentionConfigSection::check);
+
+  /// A description of the defaults.
+  static final String DEFAULTS = "7 daily, 4 weekly, 12 monthly, at least 2";
+
+  private RetentionConfigSection() {}
+
+  /// Creates the policy from the section's validated values.
+  public static RetentionPolicy of(ConfigValues values, String id, ZoneId zone) {
+    var buckets = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
+    for (var bucket : RetentionPeriod.values()) {
+      buckets.put(bucket, values.get(bucket.configKey(), Integer.class));
+    }
+    buckets.values().removeIf(count -> count == 0);
+    return new RetentionPolicy(
+        id,
+        zone,
+        buckets,
+        values.get("keep", RetentionPolicy.Pick.class),
+        values.get("last", Integer.class),
+        values.find("within", Duration.class).orElse(null),
+        values.get("minKeep", Integer.class),
+        values.get("clockLimit", Duration.class),
+        values.get("limit", Integer.class));
+  }
+
+  private static void check(ConfigValues values) {
+    values.find("limit", Integer.class).ifPresent(limit -> checkLimit(values, limit));
+    if (!values.has("within") && RULES.stream().allMatch(key -> values.is(key, 0))) {
+      values.addError("keeps only the minimum; set hourly to yearly, last, or within");
+    }
+  }
+
+  /// A policy stops at its snapshot limit, so its rules together must keep fewer.
+  private static void checkLimit(ConfigValues values, int limit) {
+    ToIntFunction<String> count = key -> values.find(key, Integer.class).orElse(0);
+    var tooHigh =
+        Stream.concat(Stream.of("minKeep"), RULES.stream())
+            .filter(key -> count.applyAsInt(key) >= limit)
+            .toList();
+    for (var key : tooHigh) {
+      values.addError(
+          values.has(key) ? key : "limit",
+          "%s keeps %d, but the snapshot limit is %d; raise the limit"
+              .formatted(key, count.applyAsInt(key), limit));
+    }
+    int total = RULES.stream().mapToInt(count).sum();
+    if (tooHigh.isEmpty() && total >= limit) {
+      values.addError(
+          "limit",
+          ("the rules keep up to %d in total, but the snapshot limit is %d; raise the limit"
+              + " above %d")
+              .formatted(total, limit, total));
+    }
+  }
+}

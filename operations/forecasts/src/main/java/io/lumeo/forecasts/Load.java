@@ -1,6 +1,0 @@
-package io.lumeo.forecasts;
-
-import java.time.Instant;
-
-/// A device's I/O rates at one moment.
-public record Load(Instant at, DiskRates rates) {}

@@ -1,4 +1,0 @@
-package io.lumeo.forecasts.trend;
-
-/// A forecast value with its prediction interval: `low` is P10, `high` is P90.
-public record Band(double low, double likely, double high) {}

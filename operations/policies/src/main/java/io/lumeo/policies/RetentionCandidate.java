@@ -1,0 +1,63 @@
+package io.lumeo.policies;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// The attributes of a snapshot that retention uses.
+///
+/// @param volume the uuid of the source volume, from the snapshot's tag, since the system's origin
+///     field is not a stable identity
+/// @param createdAt the creation time, or null if unknown
+/// @param owner the id of the policy that created it, or null
+/// @param holds the names of its holds
+/// @param states its current states
+/// @param classes display labels (`daily`, `before-upgrade`), which never affect retention
+public record RetentionCandidate(
+    String uuid,
+    String name,
+    String volume,
+    @Nullable Instant createdAt,
+    @Nullable String owner,
+    SortedSet<String> holds,
+    Set<State> states,
+    SortedSet<String> classes) {
+
+  /// States that make a snapshot undeletable or unreliable.
+  public enum State {
+    /// It is open: a mount, a backup, a clone being made.
+    OPEN,
+    /// It is being merged into its origin, and will then be gone.
+    MERGING,
+    /// It is being verified.
+    UNDER_INSPECTION,
+    /// It was renamed or made writable, so it may be in use as something else.
+    MODIFIED,
+    /// Its store overflowed. Nothing can be read from it.
+    INVALID
+  }
+
+  public RetentionCandidate {
+    holds = Collections.unmodifiableSortedSet(new TreeSet<>(holds));
+    states = Set.copyOf(states);
+    classes = Collections.unmodifiableSortedSet(new TreeSet<>(classes));
+  }
+
+  /// A snapshot that does not exist yet, for dry runs and previews. Its name stands for its uuid.
+  public static RetentionCandidate planned(String name, String volume, Instant at, String owner) {
+    return new RetentionCandidate(
+        name, name, volume, at, owner, new TreeSet<>(), Set.of(), new TreeSet<>());
+  }
+
+  /// Returns whether the snapshot stays readable and unchanged until it is deleted.
+  boolean isReliable() {
+    return !is(State.MERGING) && !is(State.INVALID) && !is(State.MODIFIED);
+  }
+
+  boolean is(State state) {
+    return states.contains(state);
+  }
+}

@@ -1,0 +1,318 @@
+package io.lumeo.policies;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.policies.AdmissionDecision.Admitted;
+import io.lumeo.policies.AdmissionDecision.DeleteFirst;
+import io.lumeo.policies.AdmissionDecision.Refused;
+import io.lumeo.policies.RetentionCandidate.State;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.testing.SampleTraits;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class SnapshotAdmissionCheckerTest {
+  private static final long MIB = 1L << 20;
+  private static final long GIB = 1L << 30;
+  private static final Instant NOW = Instant.parse("2026-03-20T12:00:00Z");
+  private static final RetentionPolicy POLICY =
+      RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7));
+
+  @Test
+  void admitsPoolWithFreeSpace() {
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(50, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(100, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
+  }
+
+  @Test
+  void lvmRefusesAboveTheThresholdAtWhichItWouldExtend() {
+    var self = new Pool.AutoExtendRule(70, 20, true, null);
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(70, 70, self, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(71, 10, self, HealthStatus.ok())))
+        .isEqualTo(
+            new Refused(
+                "pool pool0's data is 71 % full, above the 70 % auto-extend threshold of"
+                    + " LVM, so LVM rejects new snapshots",
+                List.of("extend the pool's data", "delete snapshots", "raise the threshold")));
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(10, 71, self, HealthStatus.ok())))
+        .isInstanceOfSatisfying(
+            Refused.class,
+            refused -> assertThat(refused.reason()).startsWith("pool pool0's metadata is 71 %"));
+  }
+
+  @Test
+  void lvmKeepsAQuarterOfSmallMetadataAndFourMebibytesOfLargeFree() {
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB + 4096)))
+        .isEqualTo(
+            new Refused(
+                "pool pool0 has 2 MiB of metadata free, but LVM requires 2 MiB to create a"
+                    + " snapshot",
+                List.of("extend the pool's metadata", "delete snapshots")));
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB + 4096)))
+        .isInstanceOf(Refused.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(HealthStatus.State.class)
+  void aPoolThatTakesNoWritesTakesNoSnapshot(HealthStatus.State state) {
+    var admitted =
+        Set.of(HealthStatus.State.OK, HealthStatus.State.UNKNOWN, HealthStatus.State.WARNING, HealthStatus.State.DEGRADED)
+            .contains(state);
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(1, 1, null, new HealthStatus(state, "so it is"))))
+        .isInstanceOf(admitted ? Admitted.class : Refused.class);
+  }
+
+  @Test
+  void aPoolWithoutMetadataOfItsOwnIsAdmittedByItsData() {
+    var pool = pool(1, 1, null, HealthStatus.ok());
+    var without =
+        new Pool(
+            pool.uuid(),
+            pool.name(),
+            pool.traits(),
+            null,
+            pool.data(),
+            null,
+            pool.unitBytes(),
+            1,
+            null,
+            pool.tags(),
+            pool.health(),
+            Set.of());
+    assertThat(SnapshotAdmissionChecker.checkThin(without)).isEqualTo(new Admitted());
+  }
+
+  @Test
+  void aSystemWithoutLimitsTakesSnapshotsOverItsThreshold() {
+    var full = pool(90, 90, new Pool.AutoExtendRule(70, 20, true, null), HealthStatus.ok());
+    var own =
+        new Pool(
+            full.uuid(),
+            full.name(),
+            SampleTraits.LUMEO_POOL,
+            null,
+            full.data(),
+            full.metadata(),
+            full.unitBytes(),
+            1,
+            full.autoExtend(),
+            full.tags(),
+            full.health(),
+            Set.of());
+    assertThat(SnapshotAdmissionChecker.checkThin(full)).isInstanceOf(Refused.class);
+    assertThat(SnapshotAdmissionChecker.checkThin(own)).isEqualTo(new Admitted());
+  }
+
+  @Test
+  void tooLittleFreeIsRefusedWhenThatIsTheRule() {
+    var rule = new MinFreeSpaceRule(new SizeOrPercent.Percent(20), MinFreeSpaceRule.Action.REFUSE);
+    assertThat(minimumFree(80, rule, List.of())).isEqualTo(new Admitted());
+    assertThat(minimumFree(81, rule, List.of()))
+        .isEqualTo(
+            new Refused(
+                "19 GiB is free, but the policy requires 20 %",
+                List.of("extend the pool", "delete snapshots")));
+  }
+
+  @Test
+  void tooLittleFreeDeletesTheOldestThatCanBeSparedAndNoneBelowTheMinimum() {
+    var rule = new MinFreeSpaceRule(new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
+    var snapshots = new ArrayList<RetentionCandidate>();
+    snapshots.add(snapshot("foreign", 90, null, Set.of(), Set.of()));
+    snapshots.add(snapshot("held", 80, "nightly", Set.of("audit"), Set.of()));
+    snapshots.add(snapshot("open", 70, "nightly", Set.of(), Set.of(State.OPEN)));
+    snapshots.add(snapshot("oldest", 60, "nightly", Set.of(), Set.of()));
+    snapshots.add(snapshot("newer", 50, "nightly", Set.of(), Set.of()));
+    snapshots.add(snapshot("future", -5, "nightly", Set.of(), Set.of()));
+    assertThat(minimumFree(90, rule, snapshots))
+        .isEqualTo(
+            new DeleteFirst(
+                snapshots.get(3),
+                "10 GiB is free, but the policy requires 20 GiB; oldest is the oldest"
+                    + " deletable snapshot"));
+    snapshots.remove(3);
+    assertThat(minimumFree(90, rule, snapshots))
+        .isInstanceOfSatisfying(
+            DeleteFirst.class, first -> assertThat(first.snapshot().name()).isEqualTo("newer"));
+    snapshots.remove(3);
+    assertThat(minimumFree(90, rule, snapshots))
+        .isInstanceOfSatisfying(
+            Refused.class,
+            refused -> assertThat(refused.reason()).endsWith("and no snapshot can be deleted"));
+  }
+
+  @Test
+  void deletesTrashedSnapshotsFirst() {
+    var rule = new MinFreeSpaceRule(new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
+    var trashed =
+        List.of(
+            snapshot("another's", 99, "hourly", Set.of(), Set.of()),
+            snapshot("held", 98, "nightly", Set.of("audit"), Set.of()),
+            snapshot("newer", 60, "nightly", Set.of(), Set.of()),
+            snapshot("older", 61, "nightly", Set.of(), Set.of()));
+    var wanted =
+        List.of(
+            snapshot("a", 97, "nightly", Set.of(), Set.of()),
+            snapshot("b", 3, "nightly", Set.of(), Set.of()),
+            snapshot("c", 2, "nightly", Set.of(), Set.of()));
+    var usage = new SpaceUsage(100 * GIB, 90 * GIB);
+    assertThat(SnapshotAdmissionChecker.checkMinimumFree(usage, rule, trashed, wanted, POLICY, NOW))
+        .isEqualTo(
+            new DeleteFirst(
+                trashed.getLast(),
+                "10 GiB is free, but the policy requires 20 GiB; older is already in the trash"));
+  }
+
+  @Test
+  void aThirdClassicSnapshotIsRefusedForWhatItCostsEachWrite() {
+    var group = new SpaceUsage(100 * GIB, 50 * GIB);
+    var reserve = new SizeOrPercent.Percent(5);
+    var limit = SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN;
+    assertThat(SnapshotAdmissionChecker.checkClassic("web", 1, limit, GIB, group, reserve))
+        .isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkClassic("web", 2, limit, GIB, group, reserve))
+        .isEqualTo(
+            new Refused(
+                "web has 2 classic snapshots; one more would turn each first write to a"
+                    + " block into 4 writes",
+                List.of("delete an older one", "use a thin volume", "raise the limit of 2")));
+  }
+
+  @Test
+  void aStoreThatWouldTakeTheReserveIsRefused() {
+    assertThat(
+            SnapshotAdmissionChecker.checkClassic(
+                "web", 0, 2, 46 * GIB, new SpaceUsage(100 * GIB, 50 * GIB), new SizeOrPercent.Percent(5)))
+        .isEqualTo(
+            new Refused(
+                "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
+                    + " the reserve of 5 %",
+                List.of("add a device of 1 GiB or more")));
+  }
+
+  @Test
+  void onlineGrowthAndClassicSnapshotsOfOneVolumeExcludeEachOther() {
+    var active = volume("v", "web", Volume.Kind.THICK, null, true);
+    var idle = volume("v", "web", Volume.Kind.THICK, null, false);
+    var classic = volume("s", "web-1", Volume.Kind.CLASSIC_SNAPSHOT, "v", true);
+    var thin = volume("t", "web-2", Volume.Kind.THIN_SNAPSHOT, "v", true);
+    assertThat(SnapshotAdmissionChecker.obstacleToGrowth(inventory(active, classic, thin), active))
+        .isEqualTo(
+            "LVM does not extend web while it is active and has classic snapshots; delete web-1"
+                + " first");
+    assertThat(SnapshotAdmissionChecker.obstacleToGrowth(inventory(active, thin), active)).isNull();
+    assertThat(SnapshotAdmissionChecker.obstacleToGrowth(inventory(idle, classic), idle)).isNull();
+  }
+
+  @Test
+  void sizesStoreFromChangeRate() {
+    var half = new SizeOrPercent.Percent(20);
+    var day = Duration.ofDays(1);
+    assertThat(SnapshotStoreSize.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
+        .isEqualTo(new SnapshotStoreSize(36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
+    assertThat(SnapshotStoreSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
+        .isEqualTo(new SnapshotStoreSize(20 * GIB, "20 %, because the change rate is not known yet"));
+    assertThat(SnapshotStoreSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
+        .isEqualTo(
+            new SnapshotStoreSize(
+                100 * GIB, "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
+                    + " than its origin"));
+    assertThat(SnapshotStoreSize.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
+        .isEqualTo(
+            new SnapshotStoreSize(
+                GIB, "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
+                    + " % of its origin"));
+    assertThat(
+            SnapshotStoreSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes() % (4 * MIB))
+        .isZero();
+    assertThat(SnapshotStoreSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
+        .isEqualTo(Long.MAX_VALUE);
+    assertThat(SnapshotStoreSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
+  }
+
+  private static AdmissionDecision minimumFree(
+      long usedGib, MinFreeSpaceRule rule, List<RetentionCandidate> snapshots) {
+    return SnapshotAdmissionChecker.checkMinimumFree(
+        new SpaceUsage(100 * GIB, usedGib * GIB), rule, List.of(), snapshots, POLICY, NOW);
+  }
+
+  private static RetentionCandidate snapshot(
+      String name, int ageDays, @Nullable String owner, Set<String> holds, Set<State> states) {
+    return new RetentionCandidate(
+        name,
+        name,
+        "web",
+        NOW.minus(Duration.ofDays(ageDays)),
+        owner,
+        new TreeSet<>(holds),
+        states,
+        new TreeSet<>());
+  }
+
+  private static Pool withMetadata(long sizeBytes, long usedBytes) {
+    return pool(new SpaceUsage(GIB, 0), new SpaceUsage(sizeBytes, usedBytes), null, HealthStatus.ok());
+  }
+
+  private static Pool pool(
+      int data, int metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
+    return pool(
+        new SpaceUsage(100 * GIB, data * GIB), new SpaceUsage(100 * GIB, metadata * GIB), self, health);
+  }
+
+  private static Pool pool(
+      SpaceUsage data, SpaceUsage metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
+    return new Pool(
+        "p",
+        "pool0",
+        SampleTraits.THIN_POOL,
+        "g",
+        data,
+        metadata,
+        65536,
+        1,
+        self,
+        new TreeSet<>(),
+        health,
+        Set.of());
+  }
+
+  private static Volume volume(
+      String uuid, String name, Volume.Kind kind, @Nullable String origin, boolean active) {
+    return new Volume(
+        uuid,
+        name,
+        "g",
+        kind,
+        GIB,
+        null,
+        null,
+        origin,
+        null,
+        new TreeSet<>(),
+        active,
+        false,
+        false,
+        null,
+        HealthStatus.ok(),
+        Set.of());
+  }
+
+  private static Inventory inventory(Volume... volumes) {
+    return new Inventory("here", NOW, List.of(), List.of(volumes), List.of(), List.of());
+  }
+}

@@ -1,0 +1,207 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.copies.CopyResult;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.StateSession;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Copies snapshots incrementally to another pool, and compares copies with their sources.
+///
+/// @param running the copies in progress, shared by the requests of a process and thread-safe: two
+///   for the same volume and pool would write to the same partial copy
+public record SnapshotCopyService(ServiceContext context, Set<String> running) {
+
+  private static final DateTimeFormatter UTC =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
+  ///
+  /// @param name of the copy; null for that of the snapshot
+  /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
+  /// @throws IOException if the pool cannot be created or the audit log cannot be written
+  public CopyReport copy(VolumeLookup source, CopyDestination destination, @Nullable String name)
+      throws StorageSystemException, IOException {
+    return copy(ResolvedSnapshot.find(context, source), destination, name);
+  }
+
+  CopyReport copy(ResolvedSnapshot found, CopyDestination destination, @Nullable String name)
+      throws StorageSystemException, IOException {
+    var results = new ArrayList<OperationResult>();
+    if (destination.needsPool()) {
+      if (context.dryRun()) {
+        var description = "create a pool in %s and transfer all data".formatted(destination.system());
+        return CopyReport.of(found, List.of(found.dryRun(description)), null);
+      }
+      results.add(destination.createPool());
+    }
+    var target = destination.open(context);
+    var holder = destination.holder(target);
+    var planned = job(found, target, holder, name); // refuses the volume's own pool
+    try (var workspace = context.workspace(found.configuration())) {
+      if (context.dryRun()) {
+        return CopyReport.of(found, List.of(dryRun(run(workspace), found, planned)), null);
+      }
+      var source = snapshotOf(found, workspace, results);
+      var job = job(source, target, holder, name);
+      try {
+        var copied = transfer(run(workspace), job, source.snapshot());
+        results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
+        var copy = job.nameOf(copied);
+        var path = target.inventory().pools().size() == 1 ? copy : target.nameOf(copy);
+        return CopyReport.of(
+            found,
+            results,
+            new CopyReport.CopyLocation(new StorageAddress(target.host().name(), path), false, sourcePool(source)));
+      } catch (StorageSystemException failure) {
+        warnIfTaken(found, source);
+        throw failure;
+      }
+    }
+  }
+
+  /// Compares all copies of a volume with their source snapshots, and marks those that differ.
+  ///
+  /// @throws StorageSystemException if the source does not exist or the comparison fails
+  /// @throws IOException if the audit log cannot be written
+  public SnapshotReport compare(VolumeLookup source, CopyDestination destination)
+      throws StorageSystemException, IOException {
+    return compare(ResolvedSnapshot.find(context, source), destination);
+  }
+
+  SnapshotReport compare(ResolvedSnapshot found, CopyDestination destination)
+      throws StorageSystemException, IOException {
+    var target = destination.open(context);
+    if (context.dryRun()) {
+      return found.report(found.dryRun("compare it with its copies on " + target.host().name()));
+    }
+    context.requester().setAudited(true);
+    try (var workspace = context.workspace(found.configuration());
+        var progress = context.progress(ProgressKind.TRANSFER)) {
+      return found.report(
+          found.done(
+              run(workspace)
+                  .compare(found.host(), found.snapshot(), found.name(), target, progress)));
+    } finally {
+      context.refresh(target.host().name());
+    }
+  }
+
+  SnapshotCopyRun run(StateSession workspace) throws IOException {
+    return new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
+  }
+
+  private CopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Volume snapshot)
+      throws StorageSystemException, IOException {
+    var key = snapshot.origin() + " " + job.to().pool().uuid();
+    if (!running.add(key)) {
+      throw new StorageSystemException.Busy(
+          "another snapshot of this volume is being copied to %s; wait for that copy to finish"
+              .formatted(job.to().host().name()));
+    }
+    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+      context.requester().setAudited(true);
+      return run.copy(job, progress);
+    } finally {
+      running.remove(key);
+      context.refresh(job.from().name());
+      context.refresh(job.to().host().name());
+    }
+  }
+
+  private OperationResult dryRun(SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job)
+      throws StorageSystemException, IOException {
+    var target = job.to();
+    var warnings = SnapshotCopyRun.planWarnings(found.host(), found.snapshot(), target);
+    if (!found.snapshot().isSnapshot()) {
+      var _ = found.host().system().plan(snapshotChange(found));
+      return found.dryRun("take a snapshot and copy it to " + target.host().name() + warnings);
+    }
+    var proposal = run.dryRun(job);
+    var status =
+        proposal.existing().isPresent()
+            ? OperationResult.Status.UP_TO_DATE
+            : OperationResult.Status.DRY_RUN;
+    return new OperationResult(
+        found.system(), found.name(), status, SnapshotCopyRun.summarize(proposal) + warnings);
+  }
+
+  /// Takes a snapshot if the source is a volume, and adds that to the results.
+  ResolvedSnapshot snapshotOf(
+      ResolvedSnapshot volume, StateSession workspace, List<OperationResult> results)
+      throws StorageSystemException, IOException {
+    if (volume.snapshot().isSnapshot()) {
+      return volume;
+    }
+    var change = snapshotChange(volume);
+    var system = volume.host().system();
+    workspace.changes().change(system, context.author(), change);
+    var names = new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
+    var taken = names.snapshot(change.volume() + "@" + change.name());
+    var found =
+        new ResolvedSnapshot(
+            volume.host(), volume.configuration(), names, taken, context.displayName(names, taken));
+    results.add(volume.done("took snapshot " + found.name()));
+    return found;
+  }
+
+  Change.CreateSnapshot snapshotChange(ResolvedSnapshot found) throws StorageSystemException {
+    var volume = found.snapshot();
+    var pool = found.inventory().pool(volume.pool()).orElseThrow();
+    if (!pool.isThin()) {
+      throw new StorageSystemException.Unsupported(
+          ("%s is not a thin volume, so its changed blocks are not tracked; move it to a"
+              + " thin pool, or copy its files")
+              .formatted(found.name()));
+    }
+    var wanted = volume.name() + "-" + UTC.format(context.now());
+    var free = new CopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
+    return new Change.CreateSnapshot(volume.uuid(), free, null, false, true, new TreeSet<>());
+  }
+
+  void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
+    if (!named.snapshot().isSnapshot()) {
+      context.warn("snapshot %s was created and kept; copy it to resume".formatted(source.name()));
+    }
+  }
+
+  private static SnapshotCopyRun.Job job(
+      ResolvedSnapshot found, CopyTarget target, String holder, @Nullable String name)
+      throws StorageSystemException {
+    return SnapshotCopyRun.Job.of(
+        found.host(),
+        found.inventory(),
+        found.snapshot(),
+        target,
+        name == null ? target.copyName(found.inventory(), found.snapshot()) : name,
+        new TreeSet<>(),
+        holder);
+  }
+
+  /// The TARGET that names the pool of a snapshot.
+  static String sourcePool(ResolvedSnapshot source) {
+    var inventory = source.inventory();
+    var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
+    var system = source.system();
+    return StorageAddress.directoryOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
+  }
+}

@@ -1,0 +1,44 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.mount.MountGuard;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.util.Optional;
+
+/// The admission checks of manual changes: mounted volumes, then the over-provisioning limits.
+public final class ManualChangeChecks {
+  private ManualChangeChecks() {}
+
+  public static AdmissionCheck of(
+      ServiceContext context, ManagedHost host, Optional<Configuration> configuration) {
+    return MountGuard.of(
+        host.settings().location().selectingDirectory(),
+        (system, change) ->
+            configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
+                ? checkLimits(context, configuration.get(), system, change)
+                : new AdmissionCheck.Allowed());
+  }
+
+  private static AdmissionCheck.Verdict checkLimits(
+      ServiceContext context, Configuration configuration, StorageSystem system, Change change)
+      throws StorageSystemException {
+    try {
+      return context.withState(
+          configuration,
+          "samples",
+          samples ->
+              new OverProvisioningGuard(configuration, samples)
+                  .check(system.inventory(), change, context.now()));
+    } catch (IOException e) {
+      throw new StorageSystemException.Refused(
+          "cannot read the agent's usage samples: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.OverlayDevice;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.nbd.server.TemporaryNbdServer;
+import io.lumeo.pools.FileSystemInspector;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
+import java.io.IOException;
+import java.nio.file.Files;
+
+/// Serves a volume on a private Unix socket while `host` inspects it. The host's writes, such as a
+/// log replay, go to a temporary file, so an inspection uses no pool space.
+///
+/// @param scratchBytes the maximum that the host may write
+public record NbdOverlayInspector(VolumeInspector host, long scratchBytes)
+    implements FileSystemInspector {
+
+  /// Creates an inspector with space for the largest XFS log, 2 GiB.
+  public NbdOverlayInspector(VolumeInspector host) {
+    this(host, 2L << 30);
+  }
+
+  @Override
+  public InspectionReport inspect(
+      String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException, IOException {
+    try (var scratch = createTemporary(this::scratchFile);
+        var overlay = new OverlayDevice(device, scratch);
+        var server = createTemporary(() -> TemporaryNbdServer.start(overlay))) {
+      var result = host.inspect(inspection, server.address(), request, progress);
+      // In either case the host saw an I/O error and would report a healthy volume as damaged.
+      if (overlay.baseFailure().isPresent()) {
+        throw overlay.baseFailure().get();
+      }
+      if (overlay.scratchFailure().isPresent()) {
+        throw outOfSpace(overlay.scratchFailure().get());
+      }
+      return result;
+    }
+  }
+
+  private interface ResourceFactory<T> {
+    T create() throws IOException;
+  }
+
+  /// Creates a resource that needs temporary files. A failure is not attributed to the pool.
+  private static <T> T createTemporary(ResourceFactory<T> factory) throws StorageSystemException {
+    try {
+      return factory.create();
+    } catch (IOException e) {
+      throw outOfSpace(e);
+    }
+  }
+
+  private static StorageSystemException outOfSpace(IOException cause) {
+    return new StorageSystemException.OutOfSpace(
+        ("cannot write the inspection's temporary files: %s; free space in the temporary"
+            + " directory, or inspect a clone manually")
+            .formatted(cause.getMessage()),
+        0);
+  }
+
+  /// A sparse file without a name, so that nothing stays if this process is killed.
+  private FileDevice scratchFile() throws IOException {
+    var directory = Files.createTempDirectory("lumeo-overlay-");
+    var file = directory.resolve("pages");
+    try {
+      return FileDevice.create(file, scratchBytes);
+    } finally {
+      Files.deleteIfExists(file);
+      Files.delete(directory);
+    }
+  }
+
+  @Override
+  public void removeLeftover(String inspection) throws StorageSystemException {
+    host.removeLeftover(inspection);
+  }
+}

@@ -1,0 +1,262 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.PoolStatusLineView;
+import io.lumeo.problem.Remedy;
+import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The REST client for the server of a pool directory. It authenticates with the owner's token and
+/// converts responses to records and exceptions. Thread-safe.
+///
+/// While waiting, it sends periodic liveness checks, which even a busy server answers immediately.
+/// Long operations have no timeout as long as these succeed.
+public final class PoolServerClient {
+  static final String SYSTEM = "/api/v1/systems/" + RemoteDriverMessages.OWN;
+
+  /// The number of items requested per page.
+  static final int PAGE_SIZE = 5000;
+
+  private final RunningServer server;
+  private final PoolServerTransport http;
+  private final UserPrincipal owner;
+
+  /// For reads: they may wait for a change, but not forever.
+  private final ReadTimeout queryTimeout;
+
+  /// For long operations such as deleting and trimming: no limit.
+  private final ReadTimeout operationTimeout;
+
+  /// @param probeInterval the idle time between liveness checks
+  /// @param limit the timeout of a query to a live server
+  /// @param healthTimeout the timeout of a liveness check
+  PoolServerClient(
+      RunningServer server, OwnerToken token, Duration probeInterval, Duration limit, Duration healthTimeout) {
+    this.server = server;
+    this.owner = token.owner();
+    this.http = new PoolServerTransport(server.rest(), token);
+    this.queryTimeout = new ReadTimeout(probeInterval, limit, () -> server.requireAlive(healthTimeout));
+    this.operationTimeout = new ReadTimeout(probeInterval, null, () -> server.requireAlive(healthTimeout));
+  }
+
+  /// The client of a directory's server, if one is [running][RunningServer#find].
+  ///
+  /// @throws IOException if the server does not respond or its token cannot be read
+  public static Optional<PoolServerClient> find(Path directory) throws IOException {
+    var server = RunningServer.find(directory);
+    return server.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new PoolServerClient(
+                server.get(),
+                OwnerToken.read(directory),
+                Duration.ofSeconds(3),
+                Duration.ofMinutes(2),
+                RunningServer.HEALTH_TIMEOUT));
+  }
+
+  /// Asks the listener for its identity, without sending a token.
+  static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
+    var response =
+        new PoolServerTransport(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
+    return JsonRecordMapper.fromTree(response.body(), HealthView.class);
+  }
+
+  /// The URL of a new link that signs the server's owner in to the console.
+  ///
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public String signInLink() throws StorageSystemException {
+    var path = post("/api/v1/links", null, LoginLinkView.class).path();
+    return "http://" + SocketAddressFormatter.format(server.rest()) + path;
+  }
+
+  /// The kernel's status line of the pool.
+  ///
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public PoolStatusLineView status() throws StorageSystemException {
+    return get(SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/status", PoolStatusLineView.class);
+  }
+
+  /// Lists the NBD exports and their clients.
+  ///
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public List<ExportView> exports() throws StorageSystemException {
+    var all = new ArrayList<ExportView>();
+    for (var after = ""; ; after = all.getLast().name()) {
+      var page =
+          list(SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), ExportView.class);
+      all.addAll(page);
+      if (page.size() < PAGE_SIZE) {
+        return all;
+      }
+    }
+  }
+
+  /// Opens a volume over NBD, as any other client: the server counts it among its users.
+  ///
+  /// @throws StorageException.Denied if the socket that the server names is another user's: the
+  ///   caller may be able to open volumes there that the pool's owner cannot
+  public BlockDevice open(String name) throws IOException {
+    var address =
+        server
+            .nbd()
+            .orElseThrow(() ->
+                new StorageException.Unsupported(
+                    "cannot read '%s' because the server has NBD disabled; start it with --socket"
+                        .formatted(name)));
+    var client = NbdClient.connect(address, name);
+    try {
+      var user = client.serverUser().orElse(owner);
+      if (!user.equals(owner)) {
+        throw new StorageException.Denied(
+            ("refusing to open '%s': the pool belongs to user %s, but its NBD socket is"
+                + " served by user %s; check who wrote its server.json")
+                .formatted(name, owner.getName(), user.getName()));
+      }
+      return client;
+    } catch (IOException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  // --- requests
+
+  <T> T get(String path, Class<T> type) throws StorageSystemException {
+    return exchange(
+        false, () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, queryTimeout)), type));
+  }
+
+  <T> List<T> list(String path, Class<T> type) throws StorageSystemException {
+    return exchange(
+        false, () -> JsonRecordMapper.listFromTree(body(http.send("GET", path, null, queryTimeout)), type));
+  }
+
+  /// Posts a short request.
+  <T> T post(String path, @Nullable Object body, Class<T> type) throws StorageSystemException {
+    return exchange(
+        false, () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, queryTimeout)), type));
+  }
+
+  /// Posts a long-running request. If `progress` cancels it, the server stops at its next safe
+  /// point.
+  <T> T postWithProgress(String path, @Nullable Object body, Class<T> type, String description, ProgressMonitor progress)
+      throws StorageSystemException {
+    if (progress.isCancelled()) {
+      throw new StorageSystemException.Cancelled("stopped before it could " + description);
+    }
+    return exchange(
+        true, () -> JsonRecordMapper.fromTree(body(http.postWithProgress(path, body, description, progress, operationTimeout)), type));
+  }
+
+  static String encode(String name) {
+    return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  private static @Nullable Object body(PoolServerTransport.Response response)
+      throws StorageSystemException, InvalidJsonException {
+    if (response.status() >= 400) {
+      throw toFailure(JsonRecordMapper.fromTree(response.body(), ErrorResponse.class));
+    }
+    return response.body();
+  }
+
+  private interface Exchange<T> {
+    T run() throws StorageSystemException, IOException;
+  }
+
+  /// Runs a request and converts transport errors to storage exceptions.
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageSystemException {
+    try {
+      return exchange.run();
+    } catch (InvalidJsonException e) {
+      throw invalidResponse(e);
+    } catch (StorageException.Denied e) {
+      throw new StorageSystemException.Denied(
+          String.valueOf(e.getMessage())); // a different server responded
+    } catch (ConnectException e) {
+      throw unreachable(false, e);
+    } catch (SocketTimeoutException e) {
+      throw unreachable(isWork, e);
+    } catch (InterruptedIOException e) {
+      throw new StorageSystemException.Cancelled(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      throw unreachable(isWork, e);
+    }
+  }
+
+  private static StorageSystemException unreachable(boolean mayHaveWorked, IOException cause) {
+    return new StorageSystemException.Unreachable(
+        "the server is not responding (%s); check whether it is still running%s"
+            .formatted(
+                cause.getMessage(),
+                mayHaveWorked ? ", and whether the change was applied before you retry" : ""),
+        cause);
+  }
+
+  /// The server is at fault, so the advice for clients is left out.
+  private static StorageSystemException invalidResponse(InvalidJsonException cause) {
+    return new StorageSystemException.Unreachable(
+        "invalid response from the server (%s); check that it runs the same Lumeo version"
+            .formatted(cause.problem().detail()),
+        cause);
+  }
+
+  /// The failure that the server has reported.
+  static StorageSystemException toFailure(ErrorResponse error) {
+    var reason = error.reason();
+    var steps = error.remedies().toArray(Remedy[]::new);
+    return switch (error.code()) {
+      case NOT_FOUND -> new StorageSystemException.NotFound(reason, steps);
+      case ALREADY_EXISTS -> new StorageSystemException.AlreadyExists(reason, steps);
+      case BUSY, TOO_MANY -> new StorageSystemException.Busy(reason, steps);
+      case MOVED, CHANGED -> new StorageSystemException.StalePlan(reason, steps);
+      case DENIED, UNAUTHORIZED -> new StorageSystemException.Denied(reason, steps);
+      case READ_ONLY -> new StorageSystemException.ReadOnly(reason, steps);
+      case REFUSED -> new StorageSystemException.Refused(reason, steps);
+      case UNSUPPORTED -> new StorageSystemException.Unsupported(reason, steps);
+      case OUT_OF_SPACE -> new StorageSystemException.OutOfSpace(reason, 0, steps);
+      case DAMAGED -> new StorageSystemException.Damaged(reason, new IOException(error.title()), steps);
+      case PARTIAL -> new StorageSystemException.PartiallyApplied(reason, new IOException(error.title()), steps);
+      case FAILED -> new StorageSystemException.Unreachable(reason, steps);
+      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageSystemException.TimedOut(reason, steps);
+      case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->
+          new StorageSystemException.InvalidArgument(reason, steps);
+      case COMMAND_FAILED,
+          IO_ERROR,
+          INTERNAL,
+          FOREIGN_HOST,
+          METHOD_NOT_ALLOWED,
+          UNSUPPORTED_MEDIA_TYPE,
+          PROVIDER_UNAVAILABLE,
+          KEY_REUSED,
+          BAD_REQUEST ->
+          new StorageSystemException.CommandFailed(reason, steps);
+      default ->
+          new StorageSystemException.CommandFailed(
+              "the server returned %d: %s".formatted(error.status(), error.detail()));
+    };
+  }
+}

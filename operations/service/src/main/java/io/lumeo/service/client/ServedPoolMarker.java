@@ -1,0 +1,82 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.thin.volume.PoolFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// A marker file next to the catalog that records the directory from which the pool is served.
+/// Commands that specify the pool by its files use it to find the server.
+public final class ServedPoolMarker {
+  private static final int MAX_BYTES = 1 << 16;
+
+  private ServedPoolMarker() {}
+
+  private static String markerName(PoolFiles files) {
+    return files.catalog().getFileName() + ".served";
+  }
+
+  /// Records that this server serves the pool from `directory`.
+  ///
+  /// @throws IOException if the marker cannot be written
+  public static void write(PoolFiles files, Path directory, RunningServer server)
+      throws IOException {
+    var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
+      dir.write(markerName(files), text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
+    }
+  }
+
+  /// Deletes the marker.
+  ///
+  /// @throws IOException if it cannot be deleted
+  public static void remove(PoolFiles files) throws IOException {
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
+      dir.delete(markerName(files));
+    } catch (NoSuchFileException _) {
+      return; // gone with its directory
+    }
+  }
+
+  /// Finds the directory of the server that holds a pool known to be in use.
+  ///
+  /// @throws IOException if the marker is unreadable or the server does not respond
+  public static Optional<Path> find(PoolFiles files) throws IOException {
+    var marked = readMarker(files);
+    if (marked.isPresent()) {
+      return marked;
+    }
+    var own = own(files);
+    return own.isPresent() && RunningServer.find(own.get()).isPresent() ? own : Optional.empty();
+  }
+
+  /// Ignores the marker of a killed server, since the directory may serve another pool by now, and
+  /// one that a power failure left empty or zeroed.
+  private static Optional<Path> readMarker(PoolFiles files) throws IOException {
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
+      var lines =
+          new String(dir.read(markerName(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
+      if (lines.size() != 2) {
+        return Optional.empty();
+      }
+      var directory = Path.of(lines.getLast());
+      return RunningServer.find(directory)
+          .filter(server -> server.instance().equals(lines.getFirst()))
+          .map(_ -> directory);
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// A pool that has a directory to itself is served from there.
+  private static Optional<Path> own(PoolFiles files) {
+    var parent = files.metadata().toAbsolutePath().getParent();
+    return parent != null
+            && PoolFiles.in(parent).metadata().equals(files.metadata().toAbsolutePath())
+        ? Optional.of(parent)
+        : Optional.empty();
+  }
+}

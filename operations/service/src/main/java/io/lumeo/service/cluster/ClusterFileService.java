@@ -1,0 +1,305 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.driver.ClusterAdmin;
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.fuse.FuseMount;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.StopSignal;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthStatus;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Uploads, downloads, deletes, verifies and mounts the files of a cluster. A file is named by its
+/// path or by the ID of a version.
+public record ClusterFileService(SelectedCluster cluster) {
+
+  /// The cluster's health and file totals.
+  ///
+  /// @param files null if the masters have no quorum
+  public record FileStoreStatus(HealthStatus.State health, String healthReason, @Nullable FileTotals files) {}
+
+  /// The result of verifying a file.
+  ///
+  /// @param rewritten the defects that were repaired by rewriting the data
+  public record FileVerificationResult(
+      FileVersion file, List<FileDefect> flaws, List<FileDefect> rewritten, List<UnrepairedSegment> unrepaired) {}
+
+  /// A corrupt segment that could not be repaired.
+  public record UnrepairedSegment(long segment, String reason) {}
+
+  /// The result of a file change, as a message and as a record for JSON output.
+  public record FileChangeResult(String message, Record result) {}
+
+  /// Returns the health and file totals.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
+  public FileStoreStatus status() throws StorageSystemException, IOException {
+    var health = cluster.administration().status();
+    var files = health.stale() ? null : withFiles("count the files", ClusterFileStore::totals);
+    return new FileStoreStatus(health.health(), health.healthReason(), files);
+  }
+
+  /// Lists files.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the request is invalid
+  public List<FileListRequest.FileListRow> list(FileListRequest listing) throws StorageSystemException, IOException {
+    return listing.rows(cluster.administration(), cluster.context());
+  }
+
+  /// Stores a local file atomically. Replacing one whose versions are not kept needs confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the source cannot be read
+  public FileVersion upload(
+      Path source, String target, Map<String, String> metadata, boolean resumable)
+      throws StorageSystemException, IOException {
+    cluster.context().requireNoDryRun("an upload");
+    return withFiles(
+        "upload " + source,
+        files -> {
+          var path = FileNameResolver.target(files, source, target);
+          var precondition = new FileChangePlanner(files, cluster).confirmReplace(path);
+          try (var transfer = transfer(files)) {
+            return resumable
+                ? transfer.uploadInParts(source, path, metadata, precondition)
+                : transfer.upload(source, path, metadata, precondition);
+          }
+        });
+  }
+
+  /// Fetches a file into a local file or directory. Overwriting needs confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the target cannot be written
+  public FileVersion download(String name, Path target) throws StorageSystemException, IOException {
+    cluster.context().requireNoDryRun("a download");
+    return withFiles(
+        "download " + name,
+        files -> {
+          var found = toDownload(files, name);
+          var local = FileNameResolver.local(found, target);
+          if (FileNameResolver.holdsData(local)) {
+            cluster.context().confirm(local + " will be overwritten");
+          }
+          try (var transfer = transfer(files)) {
+            transfer.download(found, local);
+          }
+          return found;
+        });
+  }
+
+  /// Writes a file's content to a stream.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
+  public void download(String name, OutputStream out) throws StorageSystemException, IOException {
+    withFiles(
+        "download " + name,
+        files -> {
+          var found = toDownload(files, name);
+          return files.read(found, 0, found.sizeBytes()).transferTo(out);
+        });
+    out.flush();
+  }
+
+  /// Moves a file to the trash, or with `now` deletes it permanently.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public FileChangeResult delete(String name, boolean now, boolean recursive)
+      throws StorageSystemException, IOException {
+    return change(
+        "file.delete",
+        "delete " + name,
+        (changes, bar) -> changes.delete(name, now, recursive, bar));
+  }
+
+  /// Restores a file from the trash, or makes an old version the latest.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public FileChangeResult restore(String name, boolean recursive) throws StorageSystemException, IOException {
+    return change(
+        "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
+  }
+
+  /// Deletes an unfinished upload.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
+  public FileChangeResult abort(long id) throws StorageSystemException, IOException {
+    return change("file.abort", "abort upload " + id, (changes, _) -> changes.abort(id));
+  }
+
+  /// Verifies every replica or fragment of a file, and repairs damaged ones.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
+  public FileVerificationResult verify(String name) throws StorageSystemException, IOException {
+    return withFiles(
+        "verify " + name,
+        files -> {
+          FileNameResolver.requireNoDirectory(
+              files,
+              name,
+              Scope.CURRENT,
+              it ->
+                  cluster.remedy(
+                      RemedyAction.LIST_DIRECTORY,
+                      it,
+                      "run '%s' to check all disks, or specify one of its files: {command}"
+                          .formatted(RemedyAction.SCRUB_CLUSTER.of().command())));
+          var file = FileNameResolver.file(files, name);
+          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+            var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
+            var repair = files.repair(file, flaws, (done, all) -> bar.report("repairing", done, all));
+            var unrepaired =
+                repair.failures().entrySet().stream()
+                    .map(it -> new UnrepairedSegment(it.getKey(), it.getValue()))
+                    .toList();
+            return new FileVerificationResult(file, flaws, repair.repaired(), unrepaired);
+          }
+        });
+  }
+
+  /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
+  ///
+  /// @param mounted receives the normalized prefix
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the mount fails
+  public void mount(Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
+      throws StorageSystemException, IOException {
+    var prefix = FileNameResolver.asDirectory(remoteDirectory);
+    withFiles(
+        "mount the files",
+        files -> {
+          stop().arm();
+          try (var mount =
+              FuseMount.open(files, prefix, directory, readOnly, cluster.context()::warn)) {
+            mounted.accept(prefix);
+            serveUntilStopped(mount);
+          }
+          return directory;
+        });
+  }
+
+  /// Lists the directory rules.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
+  public List<DirectoryRule> rules() throws StorageSystemException, IOException {
+    return withFiles("list the rules", ClusterFileStore::rules);
+  }
+
+  /// Changes a rule. Shortening a retention time needs confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public FileChangeResult rule(DirectoryRuleRequest request) throws StorageSystemException, IOException {
+    var outcome = change("file.rule", request.description(), (changes, _) -> changes.rule(request));
+    if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().erasureCoding() != null) {
+      cluster
+          .administration()
+          .shortage(rule.redundancy().erasureCoding())
+          .ifPresent(cluster.context()::warn);
+    }
+    return outcome;
+  }
+
+  /// Frees the space of deleted files now.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
+  public FileTotals collectGarbage() throws StorageSystemException, IOException {
+    return withFiles(
+        "collect garbage",
+        files -> {
+          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+            return files.collect((done, total) -> bar.report("compacting", done, total));
+          }
+        });
+  }
+
+  private FileVersion toDownload(VersionedFileStore files, String name) throws IOException {
+    FileNameResolver.requireNoDirectory(
+        files,
+        name,
+        Scope.CURRENT,
+        it ->
+            cluster.remedy(
+                RemedyAction.MOUNT_DIRECTORY,
+                it,
+                "specify one of its files, or mount it to copy them all: {command}"));
+    return FileNameResolver.file(files, name);
+  }
+
+  private StopSignal stop() {
+    return cluster.context().requester().stop();
+  }
+
+  /// Prepares a change and requests confirmation of any data loss.
+  private interface ChangePreparer {
+    FileChangePlanner.ConfirmedFileChange of(FileChangePlanner changes, ProgressMonitor progress) throws IOException;
+  }
+
+  private FileChangeResult change(String verb, String action, ChangePreparer preparation)
+      throws StorageSystemException, IOException {
+    return withFiles(
+        action,
+        files -> {
+          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+            var confirmed = preparation.of(new FileChangePlanner(files, cluster), bar);
+            return cluster.change(verb, "files", action, () -> apply(action, confirmed));
+          }
+        });
+  }
+
+  private static FileChangeResult apply(String action, FileChangePlanner.ConfirmedFileChange change) throws StorageSystemException {
+    try {
+      return change.apply();
+    } catch (IOException e) {
+      throw ClusterAdmin.failure(action, e);
+    }
+  }
+
+  private <T> T withFiles(String action, ClusterAdmin.FileTask<T> work)
+      throws StorageSystemException, IOException {
+    return cluster.administration().withFiles(action, work);
+  }
+
+  private void serveUntilStopped(FuseMount mount) throws IOException {
+    var watcher =
+        Thread.ofVirtual()
+            .start(() -> {
+              stop().await();
+              if (stop().isRequested()) {
+                mount.stop();
+              }
+            });
+    try {
+      mount.serve();
+    } finally {
+      watcher.interrupt();
+    }
+  }
+
+  private FileTransfer transfer(VersionedFileStore files) {
+    return new FileTransfer(files, cluster.context().progress(ProgressKind.STEPS), stop());
+  }
+}

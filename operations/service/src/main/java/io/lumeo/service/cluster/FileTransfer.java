@@ -1,0 +1,216 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.files.EtagCalculator;
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.service.ProgressScope;
+import io.lumeo.service.StopSignal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/// Transfers one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
+/// creating thread so that it can clean up.
+final class FileTransfer implements AutoCloseable {
+  private static final long MIN_PART_BYTES = 16 << 20;
+
+  private final VersionedFileStore files;
+  private final ProgressScope bar;
+  private final Thread watcher;
+
+  FileTransfer(VersionedFileStore files, ProgressScope bar, StopSignal stop) {
+    this.files = files;
+    this.bar = bar;
+    var worker = Thread.currentThread();
+    stop.arm();
+    watcher =
+        Thread.ofVirtual()
+            .start(() -> {
+              stop.await();
+              if (stop.isRequested()) {
+                worker.interrupt();
+              }
+            });
+  }
+
+  FileVersion upload(Path source, String path, Map<String, String> metadata, FilePrecondition precondition)
+      throws IOException {
+    try (var local = new UploadSource(source)) {
+      return files.put(path, local.next(Long.MAX_VALUE), local.before.size(), metadata, precondition);
+    }
+  }
+
+  /// Resumes the last upload with this path and metadata. An uploaded part is kept only if its MD5
+  /// matches the local data.
+  FileVersion uploadInParts(
+      Path source, String path, Map<String, String> metadata, FilePrecondition precondition)
+      throws IOException {
+    try (var local = new UploadSource(source)) {
+      if (!local.before.isRegularFile()) {
+        throw new StorageException.InvalidArgument(
+            source + " is not a regular file; upload it without --resumable");
+      }
+      long upload = resume(path, metadata);
+      var stored = new HashMap<Integer, MultipartUpload.Part>();
+      files.parts(upload).forEach(part -> stored.put(part.number(), part));
+      long sizeBytes = local.before.size();
+      long partBytes =
+          Math.ceilDiv(sizeBytes, MIN_PART_BYTES * MultipartUpload.MAX_PARTS) * MIN_PART_BYTES;
+      var parts = new ArrayList<MultipartUpload.Part>();
+      for (long at = 0; at < sizeBytes; at += partBytes) {
+        var part = stored.get(parts.size() + 1);
+        if (part == null || !part.etag().equals(EtagCalculator.of(local.next(partBytes)))) {
+          local.seek(at);
+          part = files.putPart(upload, parts.size() + 1, local.next(partBytes), () -> "");
+        }
+        parts.add(part);
+      }
+      return files.completeUpload(upload, parts, Map.of(), precondition);
+    }
+  }
+
+  /// Writes directly to a device or pipe. A file appears only when it is complete and durable, with
+  /// no more permissions than the file that it replaces.
+  void download(FileVersion file, Path target) throws IOException {
+    if (Files.exists(target) && !Files.isRegularFile(target)) {
+      try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
+        copy(file, out);
+      }
+      return;
+    }
+    var partial = target.resolveSibling(".lumeo-" + UUID.randomUUID() + ".part");
+    var mode =
+        Files.exists(target)
+            ? Files.getPosixFilePermissions(target)
+            : PosixFilePermissions.fromString("rw-rw-rw-");
+    var openOptions = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    try {
+      try (var out = FileChannel.open(partial, openOptions, PosixFilePermissions.asFileAttribute(mode))) {
+        copy(file, Channels.newOutputStream(out));
+        out.force(false);
+      }
+      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+    } catch (ClosedByInterruptException _) {
+      throw new InterruptedIOException();
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  @Override
+  public void close() {
+    watcher.interrupt();
+    bar.close();
+  }
+
+  private long resume(String path, Map<String, String> metadata) throws IOException {
+    for (var upload : files.uploads(path, "", 0, Integer.MAX_VALUE).reversed()) {
+      if (upload.path().equals(path) && upload.metadata().equals(metadata)) {
+        return upload.id();
+      }
+    }
+    return files.beginUpload(path, metadata).id();
+  }
+
+  private void copy(FileVersion file, OutputStream out) throws IOException {
+    var buffer = new byte[1 << 20];
+    try (var in = files.read(file, 0, file.sizeBytes())) {
+      long done = 0;
+      for (int count; (count = in.read(buffer)) >= 0; ) {
+        out.write(buffer, 0, count);
+        done += count;
+        bar.report(file.path(), done, file.sizeBytes());
+      }
+    }
+  }
+
+  /// A local file, which must not change while it is read.
+  private final class UploadSource implements Closeable {
+    final BasicFileAttributes before;
+    private final Path path;
+    private final FileChannel channel;
+    private long position;
+
+    UploadSource(Path path) throws IOException {
+      this.path = path;
+      before = Files.readAttributes(path, BasicFileAttributes.class);
+      if (before.isDirectory()) {
+        throw new StorageException.InvalidArgument(
+            path + " is a directory; upload its files, or an archive of it");
+      }
+      channel = FileChannel.open(path);
+    }
+
+    void seek(long to) throws IOException {
+      channel.position(to);
+      position = to;
+    }
+
+    /// Returns a stream of the next bytes, up to the given limit.
+    InputStream next(long maxBytes) {
+      long start = position;
+      return new InputStream() {
+        @Override
+        public int read() throws IOException {
+          var one = new byte[1];
+          return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+          long left = maxBytes - (position - start);
+          int count = left == 0 ? -1 : fill(target, offset, (int) Math.min(length, left));
+          if (count < 0) {
+            requireUnchanged();
+          }
+          return count;
+        }
+      };
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+
+    private int fill(byte[] target, int offset, int length) throws IOException {
+      try {
+        int count = channel.read(ByteBuffer.wrap(target, offset, length));
+        position += Math.max(count, 0);
+        bar.report(path.toString(), position, before.size());
+        return count;
+      } catch (ClosedByInterruptException _) {
+        throw new InterruptedIOException();
+      }
+    }
+
+    private void requireUnchanged() throws IOException {
+      if (before.isRegularFile()
+          && (Files.size(path) != before.size()
+              || !Files.getLastModifiedTime(path).equals(before.lastModifiedTime()))) {
+        throw new StorageException.Busy(
+            path + " changed during the upload; retry when it is not being written");
+      }
+    }
+  }
+}

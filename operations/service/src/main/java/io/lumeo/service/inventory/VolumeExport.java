@@ -1,0 +1,151 @@
+package io.lumeo.service.inventory;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.RbdAddress;
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// A volume's export: its address and the forms that qemu and libvirt take.
+///
+/// @param address a URI, an [RbdAddress], or the path of a block device
+/// @param qemu the value of `-drive`
+/// @param libvirt a `disk` element
+
+public record VolumeExport(String address, boolean readOnly, String qemu, String libvirt) {
+  private static final String SOCKET = "socket=";
+
+  /// How long a guest's requests wait for another gateway. Without it they fail at once. The
+  /// console's `driveOf` writes the same `-drive`.
+  private static final int RECONNECT_SECONDS = 600;
+
+  /// @param location the system's directory, or the options that select it, quoted for a shell
+  /// @throws StorageSystemException.Unreachable if no client can reach the volume now
+  static VolumeExport of(LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
+      throws StorageSystemException, IOException {
+    var address = volume.attributes().address();
+    if (address == null) {
+      throw unreachable(target, names, volume, location);
+    }
+    boolean failsOver =
+        address.startsWith("nbd")
+            && names
+                .inventory()
+                .pool(volume.pool())
+                .filter(pool -> pool.capabilities().contains(StorageCapability.NODES))
+                .isPresent();
+    return of(address, volume.readOnly(), failsOver);
+  }
+
+  /// @param failsOver whether another server takes the address over when its own fails
+  static VolumeExport of(String address, boolean readOnly, boolean failsOver) {
+    var drive =
+        "file=%s,%sformat=raw,if=virtio,"
+            .formatted(
+                address.replace(",", ",,"),
+                failsOver ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
+    return new VolumeExport(
+        address,
+        readOnly,
+        drive + (readOnly ? "readonly=on" : "discard=unmap"),
+        disk(address, readOnly, failsOver));
+  }
+
+  public List<String> lines() {
+    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + HumanFormat.shellQuote(qemu)));
+    lines.addAll(List.of("", "libvirt:"));
+    libvirt.lines().forEach(line -> lines.add("  " + line));
+    return lines;
+  }
+
+  private static StorageSystemException unreachable(
+      LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
+      throws StorageSystemException, IOException {
+    var name = names.address(volume).quoted();
+    var reason = target.missingAddressReason();
+    if (reason.isPresent()) {
+      return new StorageSystemException.Unreachable("%s has no address: %s".formatted(name, reason.get()));
+    }
+    var remedy =
+        names
+            .inventory()
+            .pool(volume.pool())
+            .map(pool -> pool.traits().remedies().actions().get("activate"))
+            .map(action ->
+                "; run: %s %s"
+                    .formatted(
+                        action.of().command(), action == RemedyAction.SERVE_POOL ? location : name))
+            .orElse("");
+    return new StorageSystemException.Unreachable("%s is not currently exported%s".formatted(name, remedy));
+  }
+
+  private static String disk(String address, boolean readOnly, boolean failsOver) {
+    boolean isDevice = address.startsWith("/");
+    return """
+    <disk type='%s' device='disk'>
+      <driver name='qemu' type='raw' discard='unmap'/>
+    %s  <target dev='vdb' bus='virtio'/>
+    %s</disk>\
+    """
+        .formatted(
+            isDevice ? "block" : "network",
+            (isDevice
+                    ? "<source dev='%s'/>".formatted(xml(address))
+                    : RbdAddress.parse(address)
+                        .map(VolumeExport::source)
+                        .orElseGet(() -> source(URI.create(address), failsOver)))
+                .indent(2),
+            readOnly ? "  <readonly/>\n" : "");
+  }
+
+  /// libvirt reads no keyring: it keeps the key as a secret, here under the name in Ceph's manual.
+  private static String source(RbdAddress address) {
+    var inner = new StringBuilder();
+    var snapshot = address.snapshot();
+    if (snapshot != null) {
+      inner.append("<snapshot name='%s'/>\n".formatted(xml(snapshot)));
+    }
+    var options = address.options();
+    var conf = options.get("conf");
+    if (conf != null) {
+      inner.append("<config file='%s'/>\n".formatted(xml(conf)));
+    }
+    if (options.containsKey("id") || options.containsKey("keyring")) {
+      inner.append(
+          "<auth username='%s'>\n  <secret type='ceph' usage='client.%1$s secret'/>\n</auth>\n"
+              .formatted(xml(options.getOrDefault("id", "admin"))));
+    }
+    return "<source protocol='rbd' name='%s'>\n%s</source>"
+        .formatted(xml(address.image()), inner.toString().indent(2));
+  }
+
+  private static String source(URI uri, boolean failsOver) {
+    var query = Objects.requireNonNullElse(uri.getQuery(), "");
+    var host =
+        query.startsWith(SOCKET)
+            ? "transport='unix' socket='%s'".formatted(xml(query.substring(SOCKET.length())))
+            : "name='%s'%s"
+                .formatted(
+                    xml(uri.getHost().replaceAll("[\\[\\]]", "")),
+                    uri.getPort() < 0 ? "" : " port='%d'".formatted(uri.getPort()));
+    return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n%s</source>"
+        .formatted(
+            uri.getScheme().startsWith("nbd") ? "nbd" : xml(uri.getScheme()),
+            xml(uri.getPath().substring(1)),
+            uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
+            host,
+            failsOver ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
+  }
+
+  private static String xml(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;").replace("'", "&apos;");
+  }
+}

@@ -1,0 +1,33 @@
+package io.lumeo.service.inventory;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A volume or snapshot in the output of `list` and `show`.
+///
+/// @param kind `volume`, `clone` or `snapshot`; for a copy also `incomplete` or `diverged`
+/// @param address the address that commands accept
+/// @param mappedBytes mapped data, shared or not; null if unknown
+/// @param exclusiveBytes the space that deleting it would free; null if never computed
+/// @param countedAt when the exclusive space was computed
+/// @param origin the name of its origin
+/// @param export its current NBD URI or device
+/// @param until when it expires from the trash; null if it is not trashed
+
+public record VolumeListRow(
+    String name,
+    String kind,
+    String address,
+    long sizeBytes,
+    @Nullable Long mappedBytes,
+    @Nullable Long exclusiveBytes,
+    @Nullable Instant countedAt,
+    @Nullable String origin,
+    @Nullable Instant createdAt,
+    List<String> tags,
+    @Nullable Long quotaBytes,
+    @Nullable String externalOrigin,
+    @Nullable String export,
+    @Nullable Instant until,
+    String uuid) {}

@@ -1,0 +1,320 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.Agent;
+import io.lumeo.agent.BlockDeviceMapping;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.InstallationId;
+import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.MonitoringListener;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.helper.RootHelperClient;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.HostSettings.LocalLvm;
+import io.lumeo.configuration.settings.HostSettings.LumeoPool;
+import io.lumeo.configuration.settings.HostSettings.RemoteLvm;
+import io.lumeo.lvm.LvmDriverConfig;
+import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.VolumeDeviceReader;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.NbdOverlayInspector;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves host names through the configuration, and otherwise as SSH destinations.
+///
+/// A configured host always gets the name and state directory that the agent uses, so that both
+/// share the same plans and locks.
+public final class HostResolver {
+  private static final String THIS_HOST = "local";
+
+  private final ProcessEnvironment environment;
+  private final Function<Path, Optional<PoolConnector>> pools;
+
+  /// Creates a resolver for an environment.
+  public HostResolver(ProcessEnvironment environment) {
+    this(environment, _ -> Optional.empty());
+  }
+
+  /// Creates a resolver for a process that may have a pool open.
+  ///
+  /// @param pools returns in-process access to a directory's pool; empty to look for its server
+  ///     first
+  public HostResolver(
+      ProcessEnvironment environment, Function<Path, Optional<PoolConnector>> pools) {
+    this.environment = environment;
+    this.pools = pools;
+  }
+
+  /// Opens the hosts of an agent.
+  public Agent.HostFactory hostFactory() {
+    return (settings, state) -> {
+      try {
+        return setup(settings, state, false);
+      } catch (StorageSystemException e) {
+        throw new IllegalArgumentException(String.valueOf(e.getMessage()), e);
+      }
+    };
+  }
+
+  /// The parts of an agent that runs in this environment.
+  public Agent.Dependencies agentParts(MonitoringListener.Factory monitoring) {
+    return new Agent.Dependencies(
+        environment.time(), environment.random(), hostFactory(), monitoring, environment.secrets());
+  }
+
+  /// Returns a function that binds hosts to the configuration's installation, so that manually
+  /// created volumes are tagged like those of policies.
+  ///
+  /// @throws IOException if the configuration or the state database cannot be read
+  public UnaryOperator<ManagedHost> installation(Configuration configuration) throws IOException {
+    var installation =
+        environment
+            .query(configuration, InstallationId.COMPONENT, InstallationId::in)
+            .flatMap(id -> id);
+    return installation.isPresent() ? installation.get()::scope : UnaryOperator.identity();
+  }
+
+  /// Selects the configured host with this name, or all hosts for null.
+  ///
+  /// @throws StorageException.NotFound if the host does not exist
+  public static List<HostSettings> selectByName(@Nullable String wanted, List<HostSettings> hosts)
+      throws StorageException {
+    var found =
+        hosts.stream().filter(host -> wanted == null || host.name().equals(wanted)).toList();
+    if (found.isEmpty() && wanted != null) {
+      throw new StorageException.NotFound(
+          "host '%s' is not configured; configured hosts: %s"
+              .formatted(
+                  wanted, String.join(", ", hosts.stream().map(HostSettings::name).toList())));
+    }
+    return found;
+  }
+
+  /// The directory for plans and locks.
+  public Path state(@Nullable Path named, Optional<Configuration> configuration) {
+    if (named != null) {
+      return named;
+    }
+    return environment
+        .environment()
+        .apply("LUMEO_STATE")
+        .map(Path::of)
+        .or(() -> configuration.map(Configuration::state))
+        .orElse(environment.defaultState());
+  }
+
+  /// The host that a name or an ssh destination means, configured or not; null means this one.
+  public static HostSettings settings(@Nullable String wanted, List<HostSettings> hosts) {
+    for (var host : hosts) {
+      if (matches(host, wanted)) {
+        return host;
+      }
+    }
+    if (THIS_HOST.equals(wanted)) {
+      return settings(null, hosts);
+    }
+    if (wanted == null) {
+      return new HostSettings(THIS_HOST, new LocalLvm(HostCommand.DEFAULT_TIMEOUT));
+    }
+    for (var host : hosts) {
+      if (host.location() instanceof RemoteLvm remote && isSameMachine(host, remote, wanted)) {
+        return new HostSettings(host.name(), withUser(wanted, remote));
+      }
+    }
+    return new HostSettings(systemName(wanted), new RemoteLvm(wanted, HostCommand.DEFAULT_TIMEOUT));
+  }
+
+  /// Like [#settings], but prefers a system discovered on this host to an unknown SSH destination.
+  public HostSettings resolve(String wanted, List<HostSettings> hosts) {
+    var settings = settings(wanted, hosts);
+    return settings.name().equals(systemName(wanted)) ? discovered(wanted).orElse(settings) : settings;
+  }
+
+  private Optional<HostSettings> discovered(String name) {
+    return environment.connections().discoveredSystems().stream()
+        .filter(host -> host.name().equals(name))
+        .findFirst();
+  }
+
+  /// The default system on a host without LVM, a pool or a configuration.
+  public Optional<HostSettings> fallbackSystem() {
+    if (environment.connections().hasLocalLvm()) {
+      return Optional.empty();
+    }
+    var found = environment.connections().discoveredSystems();
+    return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+  }
+
+  /// The `hosts:` entry to suggest for a new configuration.
+  ///
+  /// @param system a name or an SSH destination; empty for the default system
+  public String suggestedEntry(String system) {
+    var found = system.isEmpty() ? fallbackSystem() : discovered(system);
+    if (found.isPresent()) {
+      return "{name: %s, kind: %s}".formatted(found.get().name(), found.get().location().kind());
+    }
+    return system.isEmpty() || system.equals(THIS_HOST)
+        ? ConfigurationFile.LOCAL_ENTRY
+        : "{name: there, kind: lvm, ssh: \"%s\"}".formatted(system);
+  }
+
+  /// Rejects a system that was discovered on this host but is not configured under this name.
+  ///
+  /// @param file the configuration file
+  /// @throws StorageException if `hosts` does not list the system
+  public void rejectUnconfigured(String name, List<HostSettings> hosts, Path file)
+      throws StorageException {
+    var found =
+        hosts.contains(settings(name, hosts)) ? Optional.<HostSettings>empty() : discovered(name);
+    if (found.isEmpty()) {
+      return;
+    }
+    var same = hosts.stream().filter(host -> host.matchesDetected(found.get())).findFirst();
+    throw new StorageException.NotFound(
+        same.isPresent()
+            ? "%s is named '%2$s' in %3$s; use %2$s: instead of %1$s:"
+                .formatted(name, same.get().name(), file)
+            : ("%s was detected on this host, but policies apply only to configured"
+                + " systems; add '%s' to 'hosts' in %s")
+                .formatted(name, suggestedEntry(name), file));
+  }
+
+  /// The settings of a pool that is named by its directory and not by a configuration.
+  public static HostSettings inDirectory(String name, Path directory) {
+    return new HostSettings(name, new LumeoPool(directory));
+  }
+
+  /// Another login user changes the same groups, and must wait for the same locks.
+  private static boolean isSameMachine(HostSettings host, RemoteLvm remote, String wanted) {
+    var machine = machine(wanted);
+    return machine.equals(host.name()) || machine.equals(machine(remote.destination()));
+  }
+
+  private static String machine(String destination) {
+    return destination.substring(destination.lastIndexOf('@') + 1);
+  }
+
+  /// The configured machine with the requested login user.
+  private static RemoteLvm withUser(String wanted, RemoteLvm remote) {
+    var user = wanted.substring(0, wanted.lastIndexOf('@') + 1);
+    return new RemoteLvm(user + machine(remote.destination()), remote.deadline(), false);
+  }
+
+  private static boolean matches(HostSettings host, @Nullable String wanted) {
+    if (wanted == null) {
+      return host.location().isDefault();
+    }
+    return host.name().equals(wanted)
+        || (host.location() instanceof RemoteLvm remote && remote.destination().equals(wanted));
+  }
+
+  /// Creates the driver for a host, without contacting it. This is the only place that selects a
+  /// driver.
+  ///
+  /// @param state the directory for plans and locks
+  /// @param sudo whether to use `sudo` regardless of the settings
+  /// @throws StorageSystemException if the SSH destination or the driver options are invalid
+  public ManagedHost setup(HostSettings settings, Path state, boolean sudo) throws StorageSystemException {
+    var directory = state.toAbsolutePath();
+    return switch (settings.location()) {
+      case LocalLvm(var deadline, var always) ->
+          lvm(
+              settings,
+              environment.connections().local(sudo || always),
+              deadline,
+              directory,
+              LvmDriverConfig.forStateDirectory(directory));
+      case RemoteLvm(var destination, var deadline, var always) ->
+          lvm(
+              settings,
+              environment.connections().ssh(destination, sudo || always),
+              deadline,
+              directory,
+              LvmDriverConfig.defaults());
+      case LumeoPool pool ->
+          pool(settings, pool.directory(), environment.connections().local(sudo), directory);
+      case HostSettings.DriverLocation provided ->
+          provided(settings, provided, environment.connections().local(sudo), directory);
+    };
+  }
+
+  private ManagedHost provided(
+      HostSettings settings, HostSettings.DriverLocation provided, CommandRunner commands, Path state)
+      throws StorageSystemException {
+    var instrumented = new InstrumentedCommands(commands, environment.time());
+    var inspector =
+        new MultiHostVolumeInspector(
+            NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient),
+            environment.connections());
+    var system =
+        provided
+            .driver()
+            .open(settings.name(), provided.options(), state, environment.time(), inspector);
+    return new ManagedHost(settings, system, instrumented);
+  }
+
+  private ManagedHost pool(HostSettings settings, Path pool, CommandRunner commands, Path state) {
+    var instrumented = new InstrumentedCommands(commands, environment.time());
+    var inspector =
+        new OwnerWarningInspector(pool, NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient));
+    var name = settings.name();
+    var time = environment.time();
+    var random = environment.random();
+    var system =
+        pools
+            .apply(pool)
+            .<StorageSystem>map(access ->
+                new PoolStorageSystem(name, access, new NbdOverlayInspector(inspector), state, time, random))
+            .orElseGet(() -> new DirectoryPoolSystem(name, pool, inspector, state, time, random));
+    return new ManagedHost(settings, system, instrumented);
+  }
+
+  /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one
+  /// and others.
+  private ManagedHost lvm(
+      HostSettings settings, CommandRunner commands, Duration deadline, Path state, LvmDriverConfig rules) {
+    boolean throughHelper = commands instanceof RootHelperClient;
+    var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
+    var system =
+        new LvmSystem(
+            settings.name(),
+            instrumented,
+            state,
+            throughHelper ? LvmDriverConfig.forHelper() : rules,
+            environment.time(),
+            environment.random());
+    var devices = new BlockDeviceMapping(VolumeDeviceReader.COMMAND, system::volumeDevices);
+    return new ManagedHost(settings, system, instrumented, throughHelper, Optional.of(devices));
+  }
+
+  /// Encodes a destination as a directory name. Distinct destinations get distinct names, so they
+  /// never share plans and locks.
+  private static String systemName(String destination) {
+    var name = new StringBuilder("ssh-");
+    for (var c : destination.getBytes(StandardCharsets.UTF_8)) {
+      boolean plain =
+          (c >= 'a' && c <= 'z')
+              || (c >= 'A' && c <= 'Z')
+              || (c >= '0' && c <= '9')
+              || c == '.'
+              || c == '-';
+      name.append(plain ? String.valueOf((char) c) : "_%02x".formatted(c & 0xff));
+    }
+    return name.toString();
+  }
+}

@@ -1,0 +1,238 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.SystemHandle;
+import io.lumeo.service.UserInteraction;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.ConfigurationLocator;
+import io.lumeo.service.config.FileConfigurationStore;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.state.StateException;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/// The service context of a process without its own agent, such as a command or plug-in. It opens
+/// systems, the state database and the audit log on demand, even while an agent is running.
+public record LocalServiceContext(
+    ProcessEnvironment environment, SystemSelector selector, UserInteraction requester)
+    implements ServiceContext {
+  public SystemLocator locator() {
+    return new SystemLocator(environment, selector);
+  }
+
+  public ConfigurationLocator configurations() {
+    return new ConfigurationLocator(environment, selector);
+  }
+
+  /// The configuration file of the default system.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
+  public ConfigurationFile file() throws IOException {
+    return configurations().fileOf("");
+  }
+
+  @Override
+  public ChangeAuthor author() throws IOException {
+    return environment.manualAuthor();
+  }
+
+  @Override
+  public TimeSource time() {
+    return environment.time();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return environment.random();
+  }
+
+  @Override
+  public SystemHandle open(String system) throws StorageSystemException, IOException {
+    var located = locator().locate(system);
+    var opened = located.open();
+    return new SystemHandle(opened.setup(), opened.configuration(), located::names);
+  }
+
+  @Override
+  public ManagedHost open(Configuration configuration, HostSettings host)
+      throws StorageSystemException, IOException {
+    return open(configuration, List.of(host)).getFirst();
+  }
+
+  /// Opens hosts of a configuration, bound to its installation.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<ManagedHost> open(Configuration configuration, List<HostSettings> hosts)
+      throws StorageSystemException, IOException {
+    var systems = new HostResolver(environment);
+    var own = systems.installation(configuration);
+    var setups = new ArrayList<ManagedHost>();
+    for (var host : hosts) {
+      setups.add(own.apply(systems.setup(host, configuration.state(), selector.sudo())));
+    }
+    return setups;
+  }
+
+  /// A pool's directory stands for all hosts of its own configuration, and only for itself in a
+  /// shared one.
+  @Override
+  public List<HostSettings> hosts(Configuration configuration) throws IOException {
+    var pool =
+        ConfigurationFile.selectedPool(selector.configuration(), selector.directory(), environment);
+    if (selector.host().isPresent() || pool.isEmpty()) {
+      return HostResolver.selectByName(selector.host().orElse(null), configuration.hosts());
+    }
+    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
+    return own.equals(file().path().toAbsolutePath().normalize())
+        ? configuration.hosts()
+        : List.of(PoolConfiguration.requireHost(configuration, pool.get()));
+  }
+
+  @Override
+  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
+    return read(locator().locate(system), query);
+  }
+
+  /// Runs a query while the system is kept open.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
+  public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageSystemException, IOException {
+    try (var _ = system.reader().keepOpen()) {
+      var names = system.names(system.reader().basicInventory());
+      if (names.inventory().isStale()) {
+        warn(names.systemName() + ": " + Inventory.STALE_WARNING);
+      }
+      return query.run(system.reader(), names);
+    }
+  }
+
+  @Override
+  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
+    return configurations().names(system);
+  }
+
+  @Override
+  public <T> HostResults<T> collectFromHosts(
+      Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
+      throws StorageSystemException, IOException {
+    var polls = HostPoll.all(open(configuration, hosts(configuration)), time());
+    var all = new ArrayList<T>();
+    try (var samples = environment.openState(configuration, "samples").orElse(null)) {
+      for (var poll : polls) {
+        var seen = poll.resultOrWarn(poll.result().host().name(), polls.size() == 1, requester);
+        if (seen.isPresent()) {
+          Supplier<ForecastSource> forecasts =
+              () ->
+                  samples == null
+                      ? ForecastSource.none()
+                      : new OnDemandMonitoring(configuration, samples, List.of(seen.get()))
+                          .forecastSource(now());
+          all.addAll(rows.apply(seen.get().inventory(), forecasts));
+        }
+      }
+    }
+    return HostPoll.results(all, polls);
+  }
+
+  @Override
+  public FileConfigurationStore configurationStore(String system) throws IOException {
+    return new FileConfigurationStore(environment, configurations().fileOf(system));
+  }
+
+  @Override
+  public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
+      throws StorageSystemException, IOException {
+    try (var database = environment.openState(configuration, component).orElse(null)) {
+      return query.run(Optional.ofNullable(database));
+    }
+  }
+
+  @Override
+  public ChangeService changes(Optional<Configuration> configuration) {
+    var changes = new ChangeService(time());
+    return configuration
+        .map(it -> changes.recordedIn(LocalStateSession.recorder(environment, it)))
+        .orElse(changes);
+  }
+
+  @Override
+  public LocalStateSession workspace(Optional<Configuration> configuration) throws IOException {
+    return LocalStateSession.open(environment, configuration, dryRun());
+  }
+
+  @Override
+  public boolean hasAgent(Configuration configuration) throws IOException {
+    return environment.agentPid(configuration).isPresent();
+  }
+
+  /// Does nothing: this context caches no inventory.
+  @Override
+  public void refresh(String host) {}
+
+  @Override
+  public String displayName(VolumeNameResolver names, Volume volume) {
+    return names.address(volume).toString();
+  }
+
+  @Override
+  public List<String> commandOptions() throws IOException {
+    return selector.arguments();
+  }
+
+  /// Whether an agent is updating the state that the caller has just read.
+  ///
+  /// @throws IOException if the state's lock cannot be checked
+  public boolean isAgentRunning(Configuration configuration) throws IOException {
+    try {
+      return hasAgent(configuration);
+    } catch (StateException _) {
+      return true; // the state was just read, so this means an agent on another machine has it
+    }
+  }
+
+  /// A host name and the configuration whose state and audit log cover it.
+  public record HostInConfiguration(Configuration configuration, String host) {}
+
+  /// Finds the configuration that lists a system.
+  ///
+  /// @param typed [StorageAddress#system], not empty; a colon may follow
+  /// @throws StorageException.NotFound if no configuration has it
+  public HostInConfiguration findConfiguredHost(String typed) throws StorageSystemException, IOException {
+    var system = typed.replaceFirst("(?<=.):$", "");
+    var directory = StorageAddress.directoryOf(system);
+    if (directory.isPresent()) {
+      var read = ConfigurationFile.select(selector.configuration(), directory, environment).read();
+      return new HostInConfiguration(read, PoolConfiguration.requireHost(read, directory.get()).name());
+    }
+    var found = locator().locate(system).configured();
+    if (!found.isListed()) {
+      throw new StorageException.NotFound(
+          "system %s is not in any known configuration; specify its configuration with --config"
+              .formatted(HumanFormat.sanitize(system)));
+    }
+    return new HostInConfiguration(found.configuration().orElseThrow(), found.setup().name());
+  }
+}

@@ -1,0 +1,51 @@
+package io.lumeo.service.local;
+
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/// An inspector decorator that warns before it mounts a volume of another user's pool. It does not
+/// prompt: the configuration lists the pool, and inspections run unattended.
+///
+/// @param pool the pool directory
+record OwnerWarningInspector(Path pool, VolumeInspector inspector, Consumer<String> warn)
+    implements VolumeInspector {
+  /// Creates an inspector that warns in the log. Logging is initialized lazily.
+  OwnerWarningInspector(Path pool, VolumeInspector inspector) {
+    this(
+        pool,
+        inspector,
+        text ->
+            System.getLogger(OwnerWarningInspector.class.getName()).log(System.Logger.Level.WARNING, text));
+  }
+
+  @Override
+  public InspectionReport inspect(
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
+    try (var directory = TrustedDirectory.open(pool)) {
+      directory
+          .foreignOwner()
+          .map(owner ->
+              "mounting a volume of the pool in %s, which belongs to user %s"
+                  .formatted(pool, owner))
+          .ifPresent(warn);
+    } catch (IOException e) {
+      throw new StorageSystemException.Unsupported(
+          "refusing to mount from %s because its owner is unknown: %s"
+              .formatted(pool, e.getMessage()));
+    }
+    return inspector.inspect(inspection, address, request, progress);
+  }
+
+  @Override
+  public void removeLeftover(String inspection) throws StorageSystemException {
+    inspector.removeLeftover(inspection);
+  }
+}

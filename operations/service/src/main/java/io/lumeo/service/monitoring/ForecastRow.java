@@ -1,0 +1,78 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.agent.forecast.ForecastView;
+import io.lumeo.agent.forecast.UsageForecast;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.trend.ForecastMethod;
+import io.lumeo.problem.Remedy;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One row of `lumeo forecast`: the forecast, its method and remedies. The method and durations are
+/// null if there are too few samples.
+///
+/// @param windowSeconds the length of the history used
+/// @param errorAfterSeconds the horizon at which `backTestError` was measured
+/// @param help an action that would delay the date, if one is known
+/// @param overProvisioning the over-provisioning of a pool's data; otherwise null
+/// @param levels the thresholds crossed on the way
+/// @param first whether this resource runs out first on its host
+/// @param remedies commands or instructions; empty if no action is needed yet
+public record ForecastRow(
+    ForecastView forecast,
+    @Nullable ForecastMethod method,
+    @Nullable Long windowSeconds,
+    @Nullable Long errorAfterSeconds,
+    @Nullable String help,
+    @Nullable ProvisioningRatios overProvisioning,
+    List<UsageForecast.Level> levels,
+    boolean first,
+    List<String> remedies) {
+
+  /// The total size of a pool's volumes relative to its capacity.
+  ///
+  /// @param ratio excluding snapshots
+  /// @param ratioWithSnapshots including snapshots
+  /// @param ratioOfReachable excluding snapshots, relative to the pool's maximum size
+  /// @param description a one-sentence summary
+  public record ProvisioningRatios(
+      double ratio, double ratioWithSnapshots, double ratioOfReachable, String description) {
+    static ProvisioningRatios of(OverProvisioning ratios) {
+      return new ProvisioningRatios(
+          ratios.ratio(),
+          ratios.ratioWithSnapshots(),
+          ratios.ratioOfReachable(),
+          ratios.text());
+    }
+  }
+
+  static ForecastRow of(SystemForecast host, UsageForecast usage, boolean withRemedies) {
+    var forecast = usage.outlook() instanceof SeriesForecast any ? any : null;
+    var ratios = host.outlook().provisioning().get(usage.uuid());
+    return new ForecastRow(
+        ForecastView.of(host.names().systemName(), host.name(usage.uuid()), usage),
+        forecast == null ? null : forecast.method(),
+        forecast == null ? null : Long.valueOf(forecast.window().toSeconds()),
+        forecast == null ? null : Long.valueOf(forecast.horizon().toSeconds()),
+        help(host, usage),
+        usage.resource() == CapacityKind.DATA && ratios != null ? ProvisioningRatios.of(ratios) : null,
+        usage.levels(),
+        usage.first(),
+        withRemedies
+            ? usage.remedies(host.advisor()).stream().map(Remedy::line).toList()
+            : List.of());
+  }
+
+  private static @Nullable String help(SystemForecast host, UsageForecast usage) {
+    return usage.averted() || usage.resource().used() != SeriesMetric.DATA_USED
+        ? null
+        : host.inventory()
+            .pool(usage.uuid())
+            .flatMap(pool -> OnDemandMonitoring.relief(host.outlook(), pool))
+            .orElse(null);
+  }
+}

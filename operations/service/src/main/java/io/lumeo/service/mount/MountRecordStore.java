@@ -1,0 +1,91 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Stores each active mount as `mounts/<volume>.json` in the pool directory.
+///
+/// Unmounting acts on these files, often as root in another user's directory. The directory and
+/// files must therefore belong to the caller or root, not be links, and not be writable by other
+/// users.
+final class MountRecordStore {
+  private static final String DIRECTORY = "mounts";
+  private static final int MAX_BYTES = 1 << 16;
+  private static final String RECORD = ".json";
+  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+  private final Path dir;
+  private final String bootId;
+
+  private MountRecordStore(Path dir, String bootId) {
+    this.dir = dir;
+    this.bootId = bootId;
+  }
+
+  /// Opens the store of the pool in `directory`.
+  static MountRecordStore of(Path directory) throws IOException {
+    var bootId = Files.readString(BOOT_ID).strip();
+    return new MountRecordStore(directory.toAbsolutePath().resolve(DIRECTORY), bootId);
+  }
+
+  /// False if nothing is mounted from the pool in `directory`.
+  static boolean mayExist(Path directory) {
+    return !Files.notExists(directory.resolve(DIRECTORY), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  String bootId() {
+    return bootId;
+  }
+
+  /// Reads a volume's mount record, if it has one.
+  ///
+  /// @throws StorageException.Denied if another user could have written it
+  Optional<MountRecord> read(String volume) throws IOException {
+    for (var part : volume.split("@", 2)) {
+      ThinVolumeManager.checkName(part);
+    }
+    try (var records = open()) {
+      var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));
+      var mount = JsonRecordMapper.fromTree(tree, MountRecord.class);
+      return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterReboot());
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
+  MountRecord write(MountRecord mount) throws IOException {
+    try (var pool = TrustedDirectory.openParentOf(dir)) {
+      pool.createDirectory(DIRECTORY, "rwxr-xr-x");
+    }
+    try (var records = open()) {
+      records.write(mount.volume() + RECORD, Json.write(mount), TrustedDirectory.READABLE);
+    }
+    return mount;
+  }
+
+  /// Deletes a volume's record, and the directory if it is then empty.
+  void remove(String volume) throws IOException {
+    try (var records = open()) {
+      records.delete(volume + RECORD);
+      Files.deleteIfExists(dir);
+    } catch (DirectoryNotEmptyException | NoSuchFileException _) {
+      return; // others are mounted, or nothing was
+    }
+  }
+
+  private TrustedDirectory open() throws IOException {
+    try (var pool = TrustedDirectory.openParentOf(dir)) {
+      return pool.openExclusive(DIRECTORY);
+    }
+  }
+}

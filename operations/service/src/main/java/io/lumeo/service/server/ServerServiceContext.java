@@ -1,0 +1,164 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.SystemHandle;
+import io.lumeo.service.UserInteraction;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.StateSession;
+import io.lumeo.service.config.ConfigurationStore;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/// The context of a request to a server. It uses the open systems, state and cached inventories of
+/// the agent in this process. Without an agent, only the volumes of the served pool can be changed.
+///
+/// @param host restricts requests about all hosts to this one
+public record ServerServiceContext(
+    SystemRegistry systems, ChangeAuthor author, UserInteraction requester, Optional<String> host)
+    implements ServiceContext {
+  public ServerServiceContext withHost(Optional<String> only) {
+    return new ServerServiceContext(systems, author, requester, only);
+  }
+
+  @Override
+  public TimeSource time() {
+    return systems.managed().map(all -> all.state().time()).orElseGet(TimeSource::system);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new Random();
+  }
+
+  @Override
+  public SystemHandle open(String system) throws IOException {
+    return new SystemHandle(
+        systems.member(system).setup(),
+        systems.managed().map(ManagedSystems::configuration),
+        VolumeNameResolver::new);
+  }
+
+  @Override
+  public ManagedHost open(Configuration configuration, HostSettings settings) {
+    return managed().agent().setup(settings);
+  }
+
+  @Override
+  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
+    var member = systems.member(system);
+    return query.run(member.setup().system(), new VolumeNameResolver(member.requireInventory()));
+  }
+
+  @Override
+  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
+    var members = managed().members(system.isEmpty() ? host : Optional.of(system));
+    if (members.size() != 1) {
+      throw new StorageException.InvalidArgument("specify the 'system' that contains the volumes");
+    }
+    return new VolumeNameResolver(members.getFirst().setup().system().basicInventory());
+  }
+
+  @Override
+  public List<HostSettings> hosts(Configuration configuration) throws IOException {
+    return managed().members(host).stream().map(RegisteredSystem::settings).toList();
+  }
+
+  @Override
+  public <T> HostResults<T> collectFromHosts(
+      Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
+      throws IOException {
+    var inventories = managed().inventories(host);
+    var all = inventories.stream().flatMap(seen -> rows.apply(seen, managed()::watch).stream());
+    return new HostResults<>(all.toList(), inventories.size(), List.of());
+  }
+
+  @Override
+  public ConfigurationStore configurationStore(String system) {
+    return new AgentConfigurationStore(managed(), author.actor());
+  }
+
+  @Override
+  public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
+      throws StorageSystemException, IOException {
+    return query.run(Optional.of(managed().state().database()));
+  }
+
+  @Override
+  public ChangeService changes(Optional<Configuration> configuration) {
+    return systems.changes();
+  }
+
+  @Override
+  public StateSession workspace(Optional<Configuration> configuration) {
+    var state = managed().state().requestedBy(author.actor(), dryRun());
+    return new AgentStateSession(state, state.changes(), state.recorder(), managed().watch());
+  }
+
+  @Override
+  public boolean hasAgent(Configuration configuration) {
+    return systems.managed().isPresent();
+  }
+
+  @Override
+  public void refresh(String system) {
+    systems
+        .managed()
+        .ifPresent(all -> {
+          all.agent().refresh(system);
+          if (!dryRun()) {
+            all.watch().recheck(system);
+          }
+        });
+  }
+
+  @Override
+  public String displayName(VolumeNameResolver names, Volume volume) {
+    return names.inventory().nameOf(volume);
+  }
+
+  @Override
+  public List<String> commandOptions() {
+    return systems.managed().map(all -> all.watch().commandOptions()).orElse(List.of());
+  }
+
+  ManagedSystems managed() {
+    return systems
+        .managed()
+        .orElseThrow(() -> new IllegalStateException("this server has no agent"));
+  }
+
+  private record AgentStateSession(
+      AgentState state, ChangeService changes, ChangeRecorder recorder, AgentMonitoring watch)
+      implements StateSession {
+    @Override
+    public RunContext runContext(ManagedHost host) {
+      return new RunContext(host, state, watch, () -> false);
+    }
+
+    @Override
+    public RunContext runContext(ManagedHost host, Inventory inventory) {
+      return runContext(host);
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package io.lumeo.service.snapshot;
+
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.runs.SnapshotOperations;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Restores data from a snapshot: files, a new volume, or the origin in place.
+public record SnapshotRestoreService(ServiceContext context) {
+  /// Restores a snapshot to a new volume.
+  ///
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public SnapshotReport toNewVolume(StorageAddress address, String name)
+      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(
+          found
+              .operations(context, workspace)
+              .createClone(found.host(), found.snapshot(), name, ProgressMonitor.none()));
+    }
+  }
+
+  /// Replaces the content of the origin, after confirmation and a safety snapshot.
+  ///
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public SnapshotReport inPlace(StorageAddress address, boolean keepSnapshot)
+      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    context.confirm(
+        "restoring %s in place will replace the volume's current content%s"
+            .formatted(found.name(), keepSnapshot ? "" : " and consume the snapshot"));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(
+          found
+              .operations(context, workspace)
+              .rollBack(
+                  found.host(),
+                  found.inventory(),
+                  origin(found),
+                  found.snapshot(),
+                  keepSnapshot,
+                  context.now(),
+                  ProgressMonitor.none()));
+    }
+  }
+
+  /// Copies files and directories out of a snapshot, without overwriting any. Requires root.
+  ///
+  /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
+  /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
+  public SnapshotReport files(StorageAddress address, List<String> files, @Nullable String to)
+      throws StorageSystemException, IOException, InterruptedException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(copyOut(found.operations(context, workspace), found, files, to));
+    }
+  }
+
+  /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
+  ///
+  /// @throws StorageSystemException if the snapshot or file does not exist
+  /// @throws IOException if the snapshot cannot be mounted
+  public void download(StorageAddress address, String path, Path file) throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    try (var workspace = context.workspace(found.configuration());
+        var progress = context.progress(ProgressKind.STEPS)) {
+      if (found.host().throughHelper()) {
+        throw new StorageSystemException.Denied("the root helper does not give access to volume content");
+      }
+      var inspection =
+          found
+              .operations(context, workspace)
+              .download(found.host(), found.snapshot(), path, file, progress);
+      if (inspection.copied().isEmpty()) {
+        throw new StorageSystemException.Refused(
+            "cannot download %s from %s: %s"
+                .formatted(
+                    HumanFormat.sanitize(path), found.name(), inspection.checks().getLast().detail()),
+            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
+      }
+    } catch (StorageSystemException.Denied | StorageSystemException.CommandFailed failure) {
+      throw new StorageException.Unsupported(
+          "this server cannot mount %s because mounting requires root: %s"
+              .formatted(found.name(), failure.getMessage()),
+          RemedyAction.RESTORE_FILES.of().withInstruction("use '{command}' as root"));
+    }
+  }
+
+  private static Volume origin(ResolvedSnapshot found) throws StorageSystemException {
+    return found.inventory().volumes().stream()
+        .filter(volume -> volume.uuid().equals(found.snapshot().origin()))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageSystemException.NotFound(
+                "the origin of %s no longer exists; restore to a new volume with --to"
+                    .formatted(found.name())));
+  }
+
+  private OperationResult copyOut(
+      SnapshotOperations restores, ResolvedSnapshot found, List<String> files, @Nullable String to)
+      throws StorageSystemException, IOException, InterruptedException {
+    if (found.host().throughHelper()) {
+      throw new StorageSystemException.Refused(
+          "the root helper does not give access to volume content; run as root or add --sudo");
+    }
+    var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
+    var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
+    if (context.dryRun()) {
+      restores.restoreFiles(found.host(), found.snapshot(), files, directory, ProgressMonitor.none());
+      return found.dryRun("copy %s to %s".formatted(String.join(", ", files), directory));
+    }
+    boolean isNew = !run(found, "test", "-d", directory.toString()).succeeded();
+    if (isNew) {
+      // Private, because copies keep their owners and setuid bits.
+      require(found, "mkdir", "-p", "-m", "700", directory.toString());
+    }
+    if (to == null) {
+      requireOwn(found, directory);
+    }
+    try (var stop = InspectionCanceler.arm(context.requester())) {
+      return toResult(found, restores.restoreFiles(found.host(), found.snapshot(), files, directory, stop));
+    } finally {
+      if (isNew) {
+        run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied
+      }
+    }
+  }
+
+  /// The default directory's name can be guessed, so another user may have put a link or a
+  /// directory there, as in `/tmp`, to read the copies or to have root write them anywhere.
+  private static void requireOwn(ResolvedSnapshot found, Path directory)
+      throws StorageSystemException, InterruptedException {
+    var path = directory.toString();
+    if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
+      throw new StorageSystemException.Refused(
+          "%s is a symbolic link or belongs to another user; specify a directory with --to"
+              .formatted(directory));
+    }
+  }
+
+  /// The caller's directory on this machine, the login's home on another.
+  private static Path workingDirectory(ResolvedSnapshot found)
+      throws StorageSystemException, InterruptedException {
+    return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
+  }
+
+  private static String require(ResolvedSnapshot found, String... arguments)
+      throws StorageSystemException, InterruptedException {
+    var result = run(found, arguments);
+    if (!result.succeeded()) {
+      throw new StorageSystemException.CommandFailed(
+          "%s; specify another directory with --to".formatted(result.errorLine()));
+    }
+    return result.stdout();
+  }
+
+  private static CommandResult run(ResolvedSnapshot found, String... arguments)
+      throws StorageSystemException, InterruptedException {
+    try {
+      return found.host().commands().run(HostCommand.of(List.of(arguments)));
+    } catch (HostCommandException e) {
+      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static OperationResult toResult(ResolvedSnapshot found, InspectionReport inspection) {
+    var failures =
+        inspection.checks().stream()
+            .filter(check -> !check.passed())
+            .map(check -> check.check() + ": " + check.detail())
+            .toList();
+    var copied = inspection.copied().stream().map(file -> "copied to " + file).toList();
+    var message = String.join("; ", Stream.concat(failures.stream(), copied.stream()).toList());
+    return failures.isEmpty()
+        ? found.done(message)
+        : OperationResult.of(found.system(), found.name(), new ActionResult.Failed(message, false));
+  }
+}

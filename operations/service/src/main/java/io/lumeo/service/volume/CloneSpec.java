@@ -1,0 +1,18 @@
+package io.lumeo.service.volume;
+
+import io.lumeo.storage.naming.StorageAddress;
+import java.util.Collection;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// A request for a writable clone, in the pool of its origin.
+///
+/// @param active whether it gets a device at once
+/// @param options values of the options that the pool declares
+public record CloneSpec(
+    StorageAddress origin,
+    String name,
+    boolean active,
+    Collection<String> tags,
+    @Nullable Long quotaBytes,
+    SortedMap<String, String> options) {}

@@ -1,0 +1,94 @@
+package io.lumeo.service.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.testing.ScriptedCommands;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/// Tests the commands that attach and detach a served volume, against a fake host.
+class NbdVolumeInspectorTest {
+  private static final String INSPECTION = "01KJMMANG0HHNSNJRJNVNBSND1";
+  private static final String ADDRESS = "nbd+unix:///lumeo-verify-x?socket=/run/lumeo/nbd.sock";
+  private static final InspectionRequest REQUEST =
+      new InspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
+
+  private final CountDownLatch detached = new CountDownLatch(1);
+  private final ScriptedCommands host = ScriptedCommands.answering(this::answer);
+  private boolean isServed = true;
+  private volatile boolean isShown;
+
+  /// `nbdfuse` runs until its directory is unmounted.
+  private CommandResult answer(HostCommand command) throws InterruptedException {
+    var line = String.join(" ", command.arguments());
+    if (command.program().equals("nbdfuse")) {
+      if (!isServed) {
+        return ScriptedCommands.failure(1, "nbdfuse: connection refused");
+      }
+      isShown = true;
+      detached.await();
+    } else if (line.startsWith("losetup --find")) {
+      return isShown
+          ? ScriptedCommands.success("/dev/loop7\n")
+          : ScriptedCommands.failure(1, "no such file");
+    } else if (line.startsWith("losetup --noheadings")) {
+      return ScriptedCommands.success(
+          "/dev/loop10 /srv/disk\n/dev/loop7  /%s-volume (deleted)\n".formatted(INSPECTION));
+    } else if (line.startsWith("umount --lazy")) {
+      detached.countDown();
+    } else if (command.program().equals("blkid")) {
+      return ScriptedCommands.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
+    } else if (line.contains("-printf")) {
+      return ScriptedCommands.success("./etc\0d\0\0./etc/there\0f\0\0");
+    }
+    return ScriptedCommands.success("");
+  }
+
+  private List<String> ran() {
+    return host.ran().stream().map(HostCommand::toString).toList();
+  }
+
+  @Test
+  void theHelperAttachesAndCleansUp() throws StorageSystemException {
+    var found =
+        NbdVolumeInspector.create(host, true).inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
+    assertThat(found.passed()).as(found.toString()).isTrue();
+    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
+    assertThat(ran())
+        .contains("e2fsck -fn /dev/loop7", "losetup --detach /dev/loop7")
+        .anyMatch(line -> line.startsWith("nbdfuse /run/lumeo-helper/inspect/" + INSPECTION))
+        .last()
+        .asString()
+        .startsWith("rmdir ");
+  }
+
+  @Test
+  void reportsWhyAttachingFailed() {
+    isServed = false;
+    assertThatThrownBy(() ->
+            NbdVolumeInspector.create(host, false)
+                .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
+        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .hasMessageContaining("connection refused");
+    assertThat(ran()).last().asString().startsWith("rmdir ");
+  }
+
+  @Test
+  void removesLeftoversOfAKilledInspection() throws StorageSystemException {
+    NbdVolumeInspector.create(host, true).removeLeftover(INSPECTION);
+    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
+    assertThat(ran())
+        .contains("losetup --detach /dev/loop7")
+        .doesNotContain("losetup --detach /dev/loop10")
+        .anyMatch(line -> line.startsWith("umount --lazy "));
+  }
+}

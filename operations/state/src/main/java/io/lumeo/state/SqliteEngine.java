@@ -1,0 +1,161 @@
+package io.lumeo.state;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.util.function.Function;
+import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.Jdbi;
+import org.jdbi.v3.core.transaction.TransactionException;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteDataSource;
+import org.sqlite.SQLiteOpenMode;
+
+/// The SQLite backend, in write-ahead mode so that readers never wait for the writer. Any SQLite
+/// tool can read the file.
+final class SqliteEngine implements DatabaseEngine {
+  private final Path file;
+  private final Jdbi jdbi;
+  private final StateLock lock;
+
+  private SqliteEngine(Path file, boolean readOnly, StateLock lock) {
+    this.file = file;
+    this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, readOnly)));
+    this.lock = lock;
+  }
+
+  /// A file that this process owns. If missing it is created, readable by its owner only.
+  static SqliteEngine owned(Path file) throws StateException {
+    var lock = StateLock.acquire(file);
+    try {
+      if (Files.notExists(file)) {
+        Files.createFile(
+            file,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      }
+      return new SqliteEngine(file, false, lock);
+    } catch (IOException e) {
+      lock.close();
+      throw new StateException("cannot create %s: %s".formatted(file, e.getMessage()), e);
+    }
+  }
+
+  /// A file that another process may own.
+  static SqliteEngine shared(Path file, boolean readOnly) throws StateException {
+    if (Files.notExists(file)) {
+      throw new StateException(
+          "state database %s does not exist; run the agent once, or specify the correct directory"
+              .formatted(file));
+    }
+    if (!Files.isReadable(file)) {
+      throw new StateException(
+          "no permission for " + file, new AccessDeniedException(file.toString()));
+    }
+    return new SqliteEngine(file, readOnly, StateLock.none());
+  }
+
+  private static SQLiteDataSource source(Path file, boolean readOnly) {
+    var config = new SQLiteConfig();
+    if (readOnly) {
+      config.setReadOnly(true);
+      config.resetOpenMode(SQLiteOpenMode.CREATE);
+    } else {
+      config.setJournalMode(SQLiteConfig.JournalMode.WAL);
+      config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
+    }
+    config.setBusyTimeout(10_000);
+    config.enforceForeignKeys(true);
+    var source = new SQLiteDataSource(config);
+    source.setUrl("jdbc:sqlite:" + file.toAbsolutePath());
+    return source;
+  }
+
+  @Override
+  public Handle reader() {
+    return jdbi.open();
+  }
+
+  @Override
+  public Handle writer() {
+    return jdbi.open();
+  }
+
+  @Override
+  public <T> T read(Handle handle, Function<Handle, T> query) {
+    return inTransaction(handle, "BEGIN", query);
+  }
+
+  /// Takes the write lock at the start: a transaction that read first would fail without waiting if
+  /// another process wrote meanwhile.
+  @Override
+  public <T> T write(Handle handle, Function<Handle, T> change) {
+    return inTransaction(handle, "BEGIN IMMEDIATE", change);
+  }
+
+  /// Uses SQL statements, because the driver begins and ends an extra transaction after each. A
+  /// failed one ends with its [handle][#isReusableAfterFailure].
+  private static <T> T inTransaction(Handle handle, String begin, Function<Handle, T> work) {
+    execute(handle, begin);
+    var result = work.apply(handle);
+    execute(handle, "COMMIT");
+    return result;
+  }
+
+  private static void execute(Handle handle, String sql) {
+    try (var statement = handle.getConnection().createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new TransactionException(e);
+    }
+  }
+
+  @Override
+  public boolean isOpen(Handle handle) {
+    return true;
+  }
+
+  @Override
+  public boolean isReusableAfterFailure() {
+    return false;
+  }
+
+  @Override
+  public void close(Handle handle) {
+    handle.close();
+  }
+
+  @Override
+  public boolean hasTable(Handle handle, String name) {
+    return handle
+            .select("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = ?", name)
+            .mapTo(Integer.class)
+            .one()
+        == 1;
+  }
+
+  @Override
+  public void run(Handle handle, String script) {
+    handle.createScript(script).execute();
+  }
+
+  @Override
+  public void copyTo(Path target) {
+    try (var handle = writer()) {
+      handle.execute("VACUUM INTO ?", target.toAbsolutePath().toString());
+    }
+  }
+
+  @Override
+  public String errorMessage(String reason) {
+    return "cannot read state database %s: %s; restore it from a backup or move it away"
+        .formatted(file, reason);
+  }
+
+  @Override
+  public void close() {
+    lock.close();
+  }
+}

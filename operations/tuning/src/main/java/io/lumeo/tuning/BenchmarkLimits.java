@@ -1,0 +1,25 @@
+package io.lumeo.tuning;
+
+import java.time.Duration;
+
+/// The size, time limit and rounds of a benchmark.
+///
+/// @param regionBytes the region that each workload accesses, at least 1 MiB; it should far exceed
+///     the disk's cache
+/// @param timeLimit the time after which a workload is stopped
+/// @param rounds the number of repetitions; medians are reported
+public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) {
+  private static final long MIN_REGION_BYTES = 1 << 20;
+
+  public BenchmarkLimits {
+    if (regionBytes < MIN_REGION_BYTES || timeLimit.toSeconds() < 1 || rounds < 1) {
+      throw new IllegalArgumentException(
+          "region %d, %s, %d rounds".formatted(regionBytes, timeLimit, rounds));
+    }
+  }
+
+  /// 1 GiB, ten seconds, three rounds.
+  public static BenchmarkLimits defaults() {
+    return new BenchmarkLimits(1 << 30, Duration.ofSeconds(10), 3);
+  }
+}

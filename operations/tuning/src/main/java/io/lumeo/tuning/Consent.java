@@ -1,9 +1,0 @@
-package io.lumeo.tuning;
-
-/// Asks for permission to use a device or group for scratch volumes.
-@FunctionalInterface
-public interface Consent {
-
-  /// Returns whether the user approves the described action.
-  boolean isGiven(String question);
-}

@@ -1,0 +1,316 @@
+package io.lumeo.tuning;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.forecasts.TuningResult;
+import io.lumeo.forecasts.TuningResultStore;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests that benchmarks use scratch volumes and always restore the host.
+class StorageTunerTest {
+  private static final Instant NOW = Instant.parse("2026-11-27T03:00:00Z");
+  private static final List<Long> CHUNKS = List.of(64L << 10, 256L << 10);
+  private static final BenchmarkLimits LITTLE = new BenchmarkLimits(16 << 20, Duration.ofSeconds(1), 2);
+  private static final ScratchLocation VG = new ScratchLocation.ExistingGroup("vg");
+  private static final ScratchLocation DEVICES =
+      new ScratchLocation.EmptyDevices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
+
+  @TempDir Path directory;
+  private StateDatabase database;
+  private TuningResultStore baseline;
+  private final ScratchHost host = new ScratchHost();
+  private final List<String> questions = new ArrayList<>();
+
+  @BeforeEach
+  void open() throws IOException {
+    database = StateDatabase.open(directory.resolve("state.db"));
+    baseline = TuningResultStore.open(database);
+  }
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  private StorageTuner tuner() {
+    return tuner(ScriptedCommands.answering(host), true, ProgressMonitor.none());
+  }
+
+  private StorageTuner tuner(CommandRunner commands, boolean agrees, ProgressMonitor progress) {
+    return new StorageTuner(
+        commands,
+        baseline,
+        InstantSource.fixed(NOW),
+        question -> {
+          questions.add(question);
+          return agrees;
+        },
+        progress);
+  }
+
+  @Test
+  void chunksAreComparedAndTheResultsKept() throws StorageSystemException {
+    var study = tuner().chunkSize(VG, CHUNKS, LITTLE);
+    assertThat(study.results()).hasSize(2 * 5);
+    assertThat(study.results())
+        .extracting(result -> result.parameters().get("chunk"))
+        .containsOnly("64k", "256k");
+    assertThat(study.recommendations()).hasSize(3);
+    assertThat(baseline.find("chunk-size", "scripted"))
+        .containsExactlyInAnyOrderElementsOf(study.results());
+    var random =
+        study.results().stream()
+            .filter(result -> result.parameters().get("workload").equals("first-write-random"))
+            .filter(result -> result.parameters().get("chunk").equals("64k"))
+            .findFirst()
+            .orElseThrow();
+    assertThat(random.at()).isEqualTo(NOW);
+    assertThat(random.figures())
+        .containsEntry("space_ratio", 512.0 * (64 << 10) / (1 << 20))
+        .containsKey("write_iops");
+    assertThat(host.isAsBefore()).isTrue();
+    assertThat(questions)
+        .containsExactly(
+            "create scratch volumes of up to 120 MiB in volume group vg on scripted and"
+                + " write to them at full speed");
+  }
+
+  @Test
+  void snapshotsOfBothKindsAreCompared() throws StorageSystemException {
+    var study = tuner().snapshotCost(VG, LITTLE);
+    assertThat(study.results()).hasSize(2 * 7);
+    assertThat(study.recommendations())
+        .extracting(TuningRecommendation::use)
+        .containsExactly("one snapshot at a time", "several snapshots");
+    assertThat(host.isAsBefore()).isTrue();
+    assertThat(host.fioDevices).allMatch(device -> device.startsWith("/dev/vg/lumeo_tune_"));
+  }
+
+  @Test
+  void layoutsAreComparedOnDevicesOfTheirOwn() throws StorageSystemException {
+    var study = tuner().layout(DEVICES, LITTLE);
+    assertThat(study.results())
+        .extracting(result -> result.parameters().get("layout"))
+        .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
+    assertThat(study.recommendations()).hasSize(4);
+    assertThat(host.isAsBefore()).isTrue();
+    assertThat(questions.getFirst())
+        .isEqualTo(
+            "use /dev/sdc, /dev/sdd, /dev/sde on scripted for scratch volumes and destroy"
+                + " all data on them");
+  }
+
+  @Test
+  void onOneDeviceThereIsNoStriping() throws StorageSystemException {
+    var place = new ScratchLocation.EmptyDevices(List.of("/dev/sdc"), Optional.empty());
+    assertThat(tuner().layout(place, LITTLE).results())
+        .extracting(result -> result.parameters().get("layout"))
+        .containsOnly("linear", "thin");
+    assertThat(questions.getFirst()).endsWith("destroy all data on it");
+  }
+
+  // --- confirmation and validation
+
+  @Test
+  void changesNothingWithoutConfirmation() {
+    for (var place : List.of(VG, DEVICES)) {
+      var commands = ScriptedCommands.answering(host);
+      assertThatThrownBy(
+              () -> tuner(commands, false, ProgressMonitor.none()).chunkSize(place, CHUNKS, LITTLE))
+          .isInstanceOf(StorageSystemException.Cancelled.class)
+          .hasMessageContaining("nothing was changed");
+      assertThat(commands.ran())
+          .noneMatch(command ->
+              List.of("vgcreate", "lvcreate", "pvremove").contains(command.arguments().get(1)));
+    }
+  }
+
+  @Test
+  void aDeviceThatIsNotEmptyIsRefused() {
+    host.signatures.put("/dev/sdd", "ext4");
+    assertThatThrownBy(() -> tuner().layout(DEVICES, LITTLE))
+        .isInstanceOf(StorageSystemException.Refused.class)
+        .hasMessageContaining("/dev/sdd on scripted is not empty")
+        .hasMessageContaining("ext4");
+    assertThat(questions).isEmpty();
+    assertThat(host.isAsBefore()).isTrue();
+  }
+
+  @Test
+  void rejectsInvalidDeviceOrGroup() {
+    assertThatThrownBy(() -> tuner().layout(on("/dev/../etc/passwd"), LITTLE))
+        .isInstanceOf(StorageSystemException.Refused.class);
+    assertThatThrownBy(() -> tuner().layout(on("sdc; reboot"), LITTLE))
+        .isInstanceOf(StorageSystemException.Refused.class);
+    assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
+        .isInstanceOf(StorageSystemException.NotFound.class)
+        .hasMessageContaining("block device /dev/none does not exist");
+    assertThatThrownBy(() -> tuner().layout(new ScratchLocation.ExistingGroup("-x y"), LITTLE))
+        .isInstanceOf(StorageSystemException.Refused.class);
+    assertThatThrownBy(() -> tuner().layout(new ScratchLocation.ExistingGroup("none"), LITTLE))
+        .isInstanceOf(StorageSystemException.NotFound.class)
+        .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
+    assertThatThrownBy(() -> new ScratchLocation.EmptyDevices(List.of(), Optional.empty()))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  private static ScratchLocation on(String device) {
+    return new ScratchLocation.EmptyDevices(List.of(device), Optional.empty());
+  }
+
+  @Test
+  void aGroupKeepsItsReserve() {
+    host.vgFree = Long.toString(5L << 30);
+    assertThatThrownBy(() -> tuner().chunkSize(VG, CHUNKS, LITTLE))
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .hasMessageContaining("5 % of its size must stay free");
+    assertThat(host.isAsBefore()).isTrue();
+  }
+
+  @Test
+  void devicesThatAreTooSmallAreGivenBack() {
+    host.vgFree = Long.toString(1 << 20);
+    assertThatThrownBy(() -> tuner().chunkSize(DEVICES, CHUNKS, LITTLE))
+        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .hasMessageContaining("the devices have 1 MiB");
+    assertThat(host.isAsBefore()).isTrue();
+  }
+
+  @Test
+  void chunksThatThePoolCannotHaveAreRefused() {
+    for (var chunks : List.of(List.of(64L << 10), List.of(64L << 10, 100_000L), List.of(0L, 1L))) {
+      assertThatThrownBy(() -> tuner().chunkSize(VG, chunks, LITTLE))
+          .isInstanceOf(StorageSystemException.Refused.class)
+          .hasMessageContaining("multiples of 64 KiB");
+    }
+    assertThatThrownBy(() -> new BenchmarkLimits(1, Duration.ofSeconds(1), 1))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void withoutFioNothingIsBegun() {
+    host.fioVersion = "";
+    assertThatThrownBy(() -> tuner().snapshotCost(VG, LITTLE))
+        .isInstanceOf(StorageSystemException.Unsupported.class)
+        .hasMessageContaining("install fio");
+  }
+
+  // --- cancellation and leftovers
+
+  @Test
+  void cancelledBenchmarkLeavesNothing() {
+    var stop =
+        new ProgressMonitor() {
+          private int steps;
+
+          @Override
+          public void report(String what, long done, long total) {
+            steps++;
+            assertThat(what).startsWith("chunk-size: ");
+            assertThat(total).isEqualTo(20);
+          }
+
+          @Override
+          public boolean isCancelled() {
+            return steps == 7;
+          }
+        };
+    assertThatThrownBy(
+            () -> tuner(ScriptedCommands.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
+        .isInstanceOf(StorageSystemException.Cancelled.class)
+        .hasMessageContaining("after 7 of 20 measurements");
+    assertThat(host.isAsBefore()).isTrue();
+    assertThat(baseline.find("chunk-size", "scripted")).isEmpty();
+  }
+
+  @Test
+  void nextBenchmarkRemovesLeftovers() throws StorageSystemException {
+    leave();
+    assertThat(tuner().leftovers())
+        .containsExactly("vg/lumeo_tune_snap3", "vg/lumeo_tune_thin2", "vg/lumeo_tune_pool1");
+    tuner().snapshotCost(VG, LITTLE);
+    assertThat(questions.getFirst())
+        .startsWith("remove the leftovers of an earlier benchmark on scripted: vg/lumeo_tune_snap3,");
+    assertThat(host.isAsBefore()).isTrue();
+  }
+
+  @Test
+  void leftoversStayWithoutConfirmation() {
+    leave();
+    assertThatThrownBy(() ->
+            tuner(ScriptedCommands.answering(host), false, ProgressMonitor.none())
+                .snapshotCost(VG, LITTLE))
+        .isInstanceOf(StorageSystemException.Busy.class)
+        .hasMessageContaining("lumeo_tune_pool1");
+    assertThat(host.volumes).hasSize(4);
+  }
+
+  private void leave() {
+    add("v91", "lumeo_tune_pool1", "thin,pool", "public", "", true);
+    add("v92", "lumeo_tune_thin2", "thin,sparse", "public", "lumeo_tune_pool1", true);
+    add("v93", "lumeo_tune_snap3", "thin,sparse", "public,snapshot", "lumeo_tune_pool1", true);
+  }
+
+  private void add(
+      String uuid, String name, String layout, String role, String pool, boolean tagged) {
+    host.volumes.put(uuid, new ScratchHost.Volume(uuid, "vg", name, layout, role, pool, tagged));
+  }
+
+  @Test
+  void keepsScratchPoolWithForeignVolume() {
+    leave();
+    add("v94", "precious", "thin,sparse", "public", "lumeo_tune_pool1", false);
+    assertThatThrownBy(() -> tuner().removeLeftovers())
+        .isInstanceOf(StorageSystemException.Refused.class)
+        .hasMessageContaining("it contains vg/precious, which no benchmark created");
+    assertThat(host.volumes).containsKeys("v91", "v94");
+  }
+
+  /// After any failure the host is either restored, or the leftovers are reported and the next
+  /// benchmark removes them.
+  @SeededTest
+  void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageSystemException {
+    for (int i = 0; i < 5; i++) {
+      var unreliable = ScriptedCommands.answering(host).unreliable(random, 0.03);
+      var kept = new ArrayList<TuningResult>();
+      try {
+        var place = random.nextBoolean() ? VG : DEVICES;
+        kept.addAll(
+            random.nextBoolean()
+                ? tuner(unreliable, true, ProgressMonitor.none()).layout(place, LITTLE).results()
+                : tuner(unreliable, true, ProgressMonitor.none()).snapshotCost(place, LITTLE).results());
+        assertThat(host.isAsBefore()).isTrue();
+      } catch (StorageSystemException failure) {
+        assertThat(unreliable.happened()).as(failure.getMessage()).isNotEmpty();
+        assertThat(kept).isEmpty();
+      } finally {
+        assertThat(Thread.interrupted())
+            .isEqualTo(unreliable.happened().contains(ScriptedCommands.Mishap.IS_INTERRUPTED));
+      }
+      tuner().removeLeftovers();
+      assertThat(host.volumes).containsOnlyKeys("v-root");
+      assertThat(host.groups).containsOnlyKeys("g-vg");
+      // A label that could not be wiped is told, and keeps its device from being used again.
+      host.physical.clear();
+    }
+  }
+}
