@@ -13,7 +13,7 @@
 <configuration scan="${lumeo.daemon:-false}" scanPeriod="10 seconds">
   <appender name="lines" class="io.lumeo.server.LogAppender">
     <target>System.err</target>
-    <encoder class="io.lumeo.server.LogLine"/>
+    <encoder class="io.lumeo.server.JsonLogEncoder"/>
   </appender>
 
   <root level="warn">

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 /// The options of a command that changes storage.
 
-public class ChangeOptions extends SystemOptions {
+public class ChangeOptions extends StorageSystemOptions {
   @Option(
       names = {"-n", "--dry-run"},
       description = "Print the plan without applying it; -o wide shows every step.")
@@ -18,7 +18,7 @@ public class ChangeOptions extends SystemOptions {
       defaultValue = "1s",
       description =
           "Wait this long if the object is in use or locked (default: 1s).")
-  Duration patience = Duration.ZERO;
+  Duration busyTimeout = Duration.ZERO;
 
   @Option(
       names = "--timeout",

@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The state that all commands share. It turns options into a service context and prints common
 /// kinds of results. Each `print` method returns the exit code.
-public record CliSession(ProcessEnvironment environment, Console console, StopSignal stop) {
+public record CliSession(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
   public LocalServiceContext context(ConfigurationOptions options) {
     return context(options, false);
   }
@@ -27,16 +27,16 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     return context(options.selector(), options.output(), options.isDryRun(), yes);
   }
 
-  public LocalServiceContext context(SystemSelector selector, Output output, boolean dryRun, boolean yes) {
-    return new LocalServiceContext(environment, selector, new ConsoleRequester(this, output, dryRun, yes));
+  public LocalServiceContext context(SystemSelector selector, OutputOption output, boolean dryRun, boolean yes) {
+    return new LocalServiceContext(environment, selector, new ConsoleInteraction(this, output, dryRun, yes));
   }
 
   public LocalServiceContext context(ChangeOptions options) {
     var requester =
-        new ConsoleRequester(this, options.output(), options.dryRun, options.isConfirmed()) {
+        new ConsoleInteraction(this, options.output(), options.dryRun, options.isConfirmed()) {
           @Override
           public Duration busyTimeout() {
-            return options.patience;
+            return options.busyTimeout;
           }
 
           @Override
@@ -52,7 +52,7 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     return new LocalServiceContext(environment, options.selector(), requester);
   }
 
-  public Printer printer(ConfigurationOptions options) {
+  public ResultPrinter printer(ConfigurationOptions options) {
     return options.output().to(console);
   }
 
@@ -60,7 +60,7 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     var printer = printer(options);
     if (!options.dryRun) {
       printer.document(
-          oneOrAll(report.outcomes()), () -> PlanText.report(report).forEach(printer::line));
+          oneOrAll(report.outcomes()), () -> PlanFormatter.report(report).forEach(printer::line));
       return ExitCode.OK.code();
     }
     var plans = report.plans();
@@ -68,16 +68,16 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     var lines =
         plans.stream()
             .filter(plan -> isEmpty || !plan.steps().isEmpty())
-            .flatMap(plan -> PlanText.dryRun(plan, options.output().isDetailed()).stream())
+            .flatMap(plan -> PlanFormatter.dryRun(plan, options.output().isDetailed()).stream())
             .toList();
     printer.document(oneOrAll(plans), () -> lines.forEach(printer::line));
     return (isEmpty ? ExitCode.OK : ExitCode.WOULD_CHANGE).code();
   }
 
   public int print(ConfigurationOptions options, List<OperationResult> results) {
-    var lines = results.stream().map(RunLine::of).toList();
-    printer(options).list(lines, RunLine.COLUMNS);
-    return RunLine.exitCode(lines);
+    var lines = results.stream().map(OperationResultRow::of).toList();
+    printer(options).list(lines, OperationResultRow.COLUMNS);
+    return OperationResultRow.exitCode(lines);
   }
 
   public <T extends Record> int print(
@@ -90,15 +90,15 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
   public int finish(
       ConfigurationOptions options, String would, String done, @Nullable Object result) {
     if (options.isDryRun()) {
-      return printer(options).would(would);
+      return printer(options).dryRun(would);
     }
     printer(options).done(done, Objects.requireNonNull(result));
     return ExitCode.OK.code();
   }
 
   /// Explains how to create a pool, if the user has selected no system.
-  public void sayHowToBegin(SystemOptions options) {
-    if (options.output().isForPeople() && !options.selector().selectsSystem()) {
+  public void warnIfNoPool(StorageSystemOptions options) {
+    if (options.output().isHumanReadable() && !options.selector().selectsSystem()) {
       console.warn(
           "no pool found; create one with 'lumeo up', or specify its directory with --dir");
     }

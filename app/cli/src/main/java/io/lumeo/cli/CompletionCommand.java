@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
           + " source'."
     })
 final class CompletionCommand implements Runnable {
-  private final Console console;
+  private final CliConsole console;
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -27,7 +27,7 @@ final class CompletionCommand implements Runnable {
       defaultValue = "bash")
   private Shell shell = Shell.BASH;
 
-  CompletionCommand(Console console) {
+  CompletionCommand(CliConsole console) {
     this.console = console;
   }
 
@@ -49,7 +49,7 @@ final class CompletionCommand implements Runnable {
         switch (shell) {
           // The bash script starts with the set-up that zsh needs.
           case BASH, ZSH -> AutoComplete.bash(lumeo.name(), lumeo.commandLine());
-          case FISH -> FishCompletion.of(lumeo);
+          case FISH -> FishCompletionGenerator.of(lumeo);
         });
   }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The options that choose a configuration and an output format. [HostOptions] and [SystemOptions]
+/// The options that choose a configuration and an output format. [HostOptions] and [StorageSystemOptions]
 /// extend them, so each option is declared once and a command offers only those it can use.
 public class ConfigurationOptions {
   /// The help of `--config`.
@@ -20,12 +20,12 @@ public class ConfigurationOptions {
   @Option(names = "--config", paramLabel = "FILE", description = FILE)
   @Nullable Path configuration;
 
-  @Mixin private Output output = new Output();
+  @Mixin private OutputOption output = new OutputOption();
 
   /// Called by picocli.
   public ConfigurationOptions() {}
 
-  public Output output() {
+  public OutputOption output() {
     return output;
   }
 

@@ -22,7 +22,7 @@ public enum ExitCode {
   NOT_FOUND(3, "the object does not exist"),
   REFUSED(4, "refused by a safety check, to prevent data loss"),
   FAILED(5, "an LVM or other system command failed"),
-  HALF_DONE(6, "partially completed; see 'lumeo plan list'"),
+  PARTIAL(6, "partially completed; see 'lumeo plan list'"),
   BUSY(
       7,
       "the pool, volume or port is in use, or the plan is out of date"),
@@ -63,7 +63,7 @@ public enum ExitCode {
     if (codes.stream().allMatch(ExitCode::isSuccess)) {
       return WOULD_CHANGE.code;
     }
-    return (codes.stream().anyMatch(ExitCode::isSuccess) ? HALF_DONE : FAILED).code;
+    return (codes.stream().anyMatch(ExitCode::isSuccess) ? PARTIAL : FAILED).code;
   }
 
   /// Combines the results of several hosts.
@@ -121,7 +121,7 @@ public enum ExitCode {
       case StorageSystemException.CommandFailed _ -> FAILED;
       case StorageSystemException.Denied _ -> DENIED;
       case StorageSystemException.Refused _ -> REFUSED;
-      case StorageSystemException.PartiallyApplied _ -> HALF_DONE;
+      case StorageSystemException.PartiallyApplied _ -> PARTIAL;
       case StorageSystemException.TimedOut _ -> TIMED_OUT;
       case StorageSystemException.Unreachable _ -> UNREACHABLE;
       case StorageSystemException.Cancelled _ -> UNEXPECTED;

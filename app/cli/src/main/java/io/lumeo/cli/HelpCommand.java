@@ -2,9 +2,9 @@ package io.lumeo.cli;
 
 import picocli.CommandLine.Command;
 
-/// `lumeo help`: the help topics that are not commands. [Lumeo] rewrites `help COMMAND` to `COMMAND --help`.
+/// `lumeo help`: the help topics that are not commands. [LumeoCommand] rewrites `help COMMAND` to `COMMAND --help`.
 @Command(name = "help", synopsisSubcommandLabel = "COMMAND")
-record HelpCommand(Console console) {
+record HelpCommand(CliConsole console) {
   static final String EXIT_CODES = "exit-codes";
 
   @Command(name = EXIT_CODES, description = "List the exit codes.")

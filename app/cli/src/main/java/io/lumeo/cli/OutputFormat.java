@@ -10,7 +10,7 @@ public enum OutputFormat {
   YAML,
   CSV;
 
-  public boolean isForPeople() {
+  public boolean isHumanReadable() {
     return switch (this) {
       case TABLE, WIDE -> true;
       case JSON, YAML, CSV -> false;

@@ -31,7 +31,7 @@ public class PoolLocationOptions {
 
   private boolean isDefault;
 
-  @Mixin TwoFiles twoFiles = new TwoFiles();
+  @Mixin PoolFileOptions fileOptions = new PoolFileOptions();
 
   /// The pool directory.
   ///
@@ -45,7 +45,7 @@ public class PoolLocationOptions {
   }
 
   /// Sets the value of `--dir`.
-  public void takeDirectory(Path dir) {
+  public void setDirectory(Path dir) {
     directory = dir;
     isDefault = false;
   }
@@ -58,13 +58,13 @@ public class PoolLocationOptions {
   /// Sets `--meta` from a positional parameter, unless that is null.
   ///
   /// @throws StorageException if `--meta` was also given
-  public void takeMetadata(@Nullable Path file) throws StorageException {
+  public void setMetadata(@Nullable Path file) throws StorageException {
     if (file != null) {
-      if (twoFiles.metadata != null) {
+      if (fileOptions.metadata != null) {
         throw new StorageException.InvalidArgument(
             "specify either FILE or --meta, not both");
       }
-      twoFiles.metadata = file;
+      fileOptions.metadata = file;
     }
   }
 
@@ -72,7 +72,7 @@ public class PoolLocationOptions {
   ///
   /// @throws IOException if the default directory is unreadable or untrusted
   public PoolLocation pool() throws IOException {
-    var paths = twoFiles.paths();
+    var paths = fileOptions.paths();
     return paths.isSpecified() ? new PoolLocation(paths) : new PoolLocation(directory(), paths);
   }
 
@@ -86,6 +86,6 @@ public class PoolLocationOptions {
         Optional.empty(),
         false,
         null,
-        twoFiles.paths());
+        fileOptions.paths());
   }
 }

@@ -10,7 +10,7 @@ public final class ProgressBar implements ProgressScope {
   private static final int WIDTH = 30;
 
   /// With it the line fits in 80 columns; one that wraps cannot be drawn over.
-  private static final int LONGEST_LABEL = 40;
+  private static final int MAX_LABEL_LENGTH = 40;
 
   private static final String CLEAR = "\r\u001b[K";
 
@@ -44,9 +44,9 @@ public final class ProgressBar implements ProgressScope {
     }
     drawnLabel = what;
     drawnPercent = percent;
-    var label = what.length() > LONGEST_LABEL ? what.substring(0, LONGEST_LABEL - 1) + "…" : what;
+    var label = what.length() > MAX_LABEL_LENGTH ? what.substring(0, MAX_LABEL_LENGTH - 1) + "…" : what;
     var filled = "#".repeat(percent * WIDTH / 100);
-    out.printf("\r%s [%-" + WIDTH + "s] %3d %%", Printer.oneLine(label), filled, percent);
+    out.printf("\r%s [%-" + WIDTH + "s] %3d %%", ResultPrinter.oneLine(label), filled, percent);
     out.flush();
   }
 

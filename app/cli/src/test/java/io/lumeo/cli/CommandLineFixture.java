@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.StopSignal;
@@ -60,25 +60,25 @@ public final class CommandLineFixture {
   }
 
   static Outcome run(@Nullable String answer, String[] typed) {
-    var words = Lumeo.words(typed);
+    var words = LumeoCommand.expandArguments(typed);
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
-        new Console(
+        new CliConsole(
             new BufferedReader(new StringReader(answer == null ? "" : answer + "\n")),
             new PrintWriter(out),
             new PrintWriter(err),
             () -> answer != null,
             "lumeo");
     var entries =
-        AllCommands.entries(
+        CliCommandRegistry.entries(
             withoutLvm(),
             console,
             StopSignal.NEVER,
             _ -> {
               throw new AssertionError("no agent is started here");
             });
-    var exitCode = Lumeo.commandLine(console, entries, words).execute(words);
+    var exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
     return new Outcome(exitCode, out.toString(), err.toString());
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
@@ -19,13 +19,13 @@ import picocli.CommandLine;
 /// All commands but `up`, as picocli has them: a test that goes over them meets those that are made
 /// tomorrow.
 final class CommandTree {
-  final Console console;
-  final List<Entry> entries;
+  final CliConsole console;
+  final List<SubcommandDefinition> entries;
   private final CommandLine root;
 
   CommandTree(Path directory) {
     console =
-        new Console(
+        new CliConsole(
             new BufferedReader(new StringReader("")),
             new PrintWriter(new StringWriter()),
             new PrintWriter(new StringWriter()),
@@ -33,7 +33,7 @@ final class CommandTree {
             "lumeo");
     var surroundings = new HostFixture(directory, HostFixture.example()).surroundings();
     entries =
-        AllCommands.entries(
+        CliCommandRegistry.entries(
             surroundings,
             console,
             StopSignal.NEVER,
@@ -41,7 +41,7 @@ final class CommandTree {
               throw new AssertionError("no agent is started here");
             });
     // Only for the completion is every command made.
-    root = Lumeo.commandLine(console, entries, "completion");
+    root = LumeoCommand.commandLine(console, entries, "completion");
   }
 
   Stream<CommandLine> commands() {

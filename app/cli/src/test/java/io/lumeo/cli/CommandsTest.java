@@ -85,13 +85,13 @@ class CommandsTest {
   }
 
   private Map<String, String> bytesOnDisk() throws IOException {
-    var sums = new TreeMap<String, String>();
+    var checksums = new TreeMap<String, String>();
     try (var files = Files.list(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
-        sums.put(file.getFileName().toString(), digest(file));
+        checksums.put(file.getFileName().toString(), digest(file));
       }
     }
-    return sums;
+    return checksums;
   }
 
   private static String digest(Path file) throws IOException {
@@ -309,8 +309,8 @@ class CommandsTest {
       var text = new StringWriter();
       var out = new PrintWriter(text);
       var console =
-          new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
-      int exitCode = new Lumeo(console).fail(denial);
+          new CliConsole(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+      int exitCode = new LumeoCommand(console).fail(denial);
       fails(
           8,
           "pool.meta: it belongs to " + Files.getOwner(file).getName(),
@@ -635,7 +635,7 @@ class CommandsTest {
           pool list --output xml        | 2 | xml
           volume umount v               | 3 | 'v' is not mounted
           """)
-  void aMistakeIsOneLineAndAnExitCode(String words, int exitCode, String message)
+  void anErrorIsOneLineAndAnExitCode(String words, int exitCode, String message)
       throws IOException {
     var before = bytesOnDisk();
 

@@ -16,16 +16,16 @@ import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.TokenScope;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.rest.AccountBodies.LogInRequest;
-import io.lumeo.rest.AccountBodies.PasswordChange;
-import io.lumeo.rest.AccountBodies.ProviderStart;
-import io.lumeo.rest.AccountBodies.ProviderView;
-import io.lumeo.rest.AccountBodies.SessionEnd;
-import io.lumeo.rest.AccountBodies.SessionView;
-import io.lumeo.rest.AccountBodies.TokenRequest;
-import io.lumeo.rest.AccountBodies.TokenView;
-import io.lumeo.rest.AccountBodies.UserChange;
-import io.lumeo.rest.AccountBodies.UserRequest;
+import io.lumeo.rest.AccountMessages.LoginRequest;
+import io.lumeo.rest.AccountMessages.PasswordChangeRequest;
+import io.lumeo.rest.AccountMessages.OidcLoginRedirect;
+import io.lumeo.rest.AccountMessages.OidcProviderView;
+import io.lumeo.rest.AccountMessages.LogoutResponse;
+import io.lumeo.rest.AccountMessages.SessionView;
+import io.lumeo.rest.AccountMessages.TokenRequest;
+import io.lumeo.rest.AccountMessages.TokenView;
+import io.lumeo.rest.AccountMessages.UserUpdateRequest;
+import io.lumeo.rest.AccountMessages.UserRequest;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
 import java.io.IOException;
 import java.net.URI;
@@ -39,14 +39,14 @@ import org.jspecify.annotations.Nullable;
 /// The REST routes for sessions, users and API tokens.
 ///
 /// @param provider the OIDC login flow, or null
-/// @param all the routes of all groups
+/// @param allRoutes the routes of all groups
 record AccountResources(
     AccountService accounts,
-    @Nullable ProviderLogIn provider,
+    @Nullable OidcLoginFlow provider,
     String instance,
     String version,
     boolean isEncrypted,
-    List<ApiRoute> all)
+    List<ApiRoute> allRoutes)
     implements ResourceGroup {
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";
@@ -55,7 +55,7 @@ record AccountResources(
   private static final String TOKENS = "/api/v1/tokens";
 
   /// The time allowed for logging in at the provider.
-  private static final Duration ATTEMPT = Duration.ofMinutes(10);
+  private static final Duration OIDC_LOGIN_TIMEOUT = Duration.ofMinutes(10);
 
   @Override
   public List<ApiRoute> routes() {
@@ -63,21 +63,21 @@ record AccountResources(
         ApiRoute.of("GET", SESSION, "returns the current session", this::session).produces(one(SessionView.class)),
         ApiRoute.of("POST", SESSION, "logs in", this::logIn)
             .permitAll()
-            .consumes(one(LogInRequest.class))
+            .consumes(one(LoginRequest.class))
             .produces(one(SessionView.class)),
         ApiRoute.of("DELETE", SESSION, "logs out", this::logOut)
             .requireRole(UserRole.VIEWER)
-            .produces(one(SessionEnd.class)),
+            .produces(one(LogoutResponse.class)),
         ApiRoute.of("GET", PROVIDER, "returns the OIDC provider", _ -> providerName())
             .permitAll()
-            .produces(one(ProviderView.class)),
-        ApiRoute.of("POST", PROVIDER, "starts an OIDC login", this::beginAtProvider)
+            .produces(one(OidcProviderView.class)),
+        ApiRoute.of("POST", PROVIDER, "starts an OIDC login", this::startOidcLogin)
             .readOnly()
             .permitAll()
-            .produces(one(ProviderStart.class)),
-        ApiRoute.of("PUT", SESSION + "/password", "changes the caller's password", this::changeOwn)
+            .produces(one(OidcLoginRedirect.class)),
+        ApiRoute.of("PUT", SESSION + "/password", "changes the caller's password", this::changeOwnPassword)
             .requireRole(UserRole.VIEWER)
-            .consumes(one(PasswordChange.class)),
+            .consumes(one(PasswordChangeRequest.class)),
         ApiRoute.of("POST", "/api/v1/links", "creates a one-time login link", _ -> link())
             .requireRole(UserRole.ADMINISTRATOR)
             .creates(one(LoginLinkView.class)),
@@ -94,7 +94,7 @@ record AccountResources(
         ApiRoute.of(
                 "PUT", USER, "changes a user's role or password, or disables the user", this::changeUser)
             .requireRole(UserRole.ADMINISTRATOR)
-            .consumes(one(UserChange.class))
+            .consumes(one(UserUpdateRequest.class))
             .produces(one(User.class)),
         ApiRoute.of("DELETE", USER, "removes a user", this::removeUser).requireRole(UserRole.ADMINISTRATOR),
         ApiRoute.of("GET", TOKENS, "lists the API tokens", _ -> ApiResponse.ok(tokens()))
@@ -113,7 +113,7 @@ record AccountResources(
   private ApiResponse session(RequestContext call) throws IOException {
     var caller = call.caller();
     var session =
-        shown(call).filter(_ -> caller.via() == CallerIdentity.AuthMethod.SESSION).flatMap(accounts::session);
+        cookieSecret(call).filter(_ -> caller.via() == CallerIdentity.AuthMethod.SESSION).flatMap(accounts::session);
     return ApiResponse.ok(
         session.isPresent()
             ? view(session.get())
@@ -126,12 +126,12 @@ record AccountResources(
   }
 
   private ApiResponse logIn(RequestContext call) throws IOException {
-    var request = call.body(LogInRequest.class);
+    var request = call.body(LoginRequest.class);
     return switch (attempt(request, call)) {
       case LoginResult.Success(var session, var secret) ->
           ApiResponse.ok(view(session))
-              .withHeader("Set-Cookie", cookie(call).keep(secret, AccountService.SESSION_LIFETIME))
-              .withRecordable(new Entered(session.user(), session.role()));
+              .withHeader("Set-Cookie", cookie(call).setCookieHeader(secret, AccountService.SESSION_LIFETIME))
+              .withRecordable(new AuditedSession(session.user(), session.role()));
       case LoginResult.InvalidCredentials() ->
           throw new HttpProblemException(
               ProblemCode.UNAUTHORIZED,
@@ -139,7 +139,7 @@ record AccountResources(
                   ? "user '%s' does not exist, or the password is wrong".formatted(request.user())
                   : "the link was already used or is older than ten minutes; until a"
                       + " user has a password, the server prints a new link at startup");
-      case LoginResult.AccessDenied(var why) -> throw new HttpProblemException(ProblemCode.UNAUTHORIZED, why);
+      case LoginResult.AccessDenied(var reason) -> throw new HttpProblemException(ProblemCode.UNAUTHORIZED, reason);
       case LoginResult.RateLimited(var pause) ->
           throw new HttpProblemException(
               ProblemCode.TOO_MANY,
@@ -149,14 +149,14 @@ record AccountResources(
     };
   }
 
-  private LoginResult attempt(LogInRequest request, RequestContext call) throws IOException {
+  private LoginResult attempt(LoginRequest request, RequestContext call) throws IOException {
     var address = call.caller().from();
     var user = request.user();
     var password = request.password();
     var link = request.link();
     var reply = request.provider();
     if (reply != null) {
-      return requireProvider().logIn(accounts, reply, shown(call), call);
+      return requireProvider().logIn(accounts, reply, cookieSecret(call), call);
     }
     return user != null && password != null
         ? accounts.logIn(user, password, address)
@@ -164,17 +164,17 @@ record AccountResources(
   }
 
   private ApiResponse providerName() {
-    return ApiResponse.ok(new ProviderView(provider == null ? null : provider.name()));
+    return ApiResponse.ok(new OidcProviderView(provider == null ? null : provider.name()));
   }
 
   /// The cookie holds the login attempt's secret until the session's secret replaces it.
-  private ApiResponse beginAtProvider(RequestContext call) throws IOException {
+  private ApiResponse startOidcLogin(RequestContext call) throws IOException {
     var begun = requireProvider().begin(call);
-    return ApiResponse.ok(new ProviderStart(begun.address().toString()))
-        .withHeader("Set-Cookie", cookie(call).keep(begun.secret(), ATTEMPT));
+    return ApiResponse.ok(new OidcLoginRedirect(begun.address().toString()))
+        .withHeader("Set-Cookie", cookie(call).setCookieHeader(begun.secret(), OIDC_LOGIN_TIMEOUT));
   }
 
-  private ProviderLogIn requireProvider() throws StorageException {
+  private OidcLoginFlow requireProvider() throws StorageException {
     if (provider == null) {
       throw new StorageException.Unsupported(
           "no OIDC provider is configured; log in with a password, or add 'oidc' to the"
@@ -184,20 +184,20 @@ record AccountResources(
   }
 
   /// The non-secret fields of a session.
-  private record Entered(String user, UserRole role) {}
+  private record AuditedSession(String user, UserRole role) {}
 
   private ApiResponse logOut(RequestContext call) throws IOException {
-    var secret = shown(call);
+    var secret = cookieSecret(call);
     secret.ifPresent(accounts::logOut);
-    var elsewhere = secret.isPresent() ? elsewhere(secret.get(), call) : Optional.<URI>empty();
-    return ApiResponse.ok(new SessionEnd(elsewhere.map(URI::toString).orElse(null)))
-        .withHeader("Set-Cookie", cookie(call).keep("", Duration.ZERO));
+    var providerLogoutUri = secret.isPresent() ? providerLogoutUri(secret.get(), call) : Optional.<URI>empty();
+    return ApiResponse.ok(new LogoutResponse(providerLogoutUri.map(URI::toString).orElse(null)))
+        .withHeader("Set-Cookie", cookie(call).setCookieHeader("", Duration.ZERO));
   }
 
   /// Without a provider logout, the browser's next user would be logged in silently.
-  private Optional<URI> elsewhere(String secret, RequestContext call) throws StorageException {
-    return provider != null && isVouchedFor(call.caller())
-        ? provider.end(secret, call)
+  private Optional<URI> providerLogoutUri(String secret, RequestContext call) throws StorageException {
+    return provider != null && isOidcUser(call.caller())
+        ? provider.logoutUri(secret, call)
         : Optional.empty();
   }
 
@@ -207,16 +207,16 @@ record AccountResources(
   }
 
   /// The secret in the request's session cookie.
-  private Optional<String> shown(RequestContext call) {
-    return call.headers().find("Cookie").flatMap(cookie(call)::in);
+  private Optional<String> cookieSecret(RequestContext call) {
+    return call.headers().find("Cookie").flatMap(cookie(call)::secretFrom);
   }
 
   /// A client behind a proxy may have used TLS to it. A false claim only gets a cookie that is sent
   /// to fewer places.
   private SessionCookie cookie(RequestContext call) {
-    var isEncryptedBefore = call.headers().find("X-Forwarded-Proto").equals(Optional.of("https"));
+    var isProxyTls = call.headers().find("X-Forwarded-Proto").equals(Optional.of("https"));
     return SessionCookie.of(
-        call.headers().find("Host").orElse(""), isEncrypted || isEncryptedBefore);
+        call.headers().find("Host").orElse(""), isEncrypted || isProxyTls);
   }
 
   // Users
@@ -228,7 +228,7 @@ record AccountResources(
   }
 
   private ApiResponse changeUser(RequestContext call) throws IOException {
-    var change = call.body(UserChange.class);
+    var change = call.body(UserUpdateRequest.class);
     var name = call.pathParam("user");
     var changed = accounts.changeUser(name, change.role(), change.password());
     return ApiResponse.ok(
@@ -237,8 +237,8 @@ record AccountResources(
 
   /// Requires the current password, in case the screen was left unlocked. The user must log in
   /// again.
-  private ApiResponse changeOwn(RequestContext call) throws IOException {
-    var change = call.body(PasswordChange.class);
+  private ApiResponse changeOwnPassword(RequestContext call) throws IOException {
+    var change = call.body(PasswordChangeRequest.class);
     var caller = call.caller();
     if (!hasPassword(caller)) {
       throw new StorageException.Unsupported(
@@ -255,7 +255,7 @@ record AccountResources(
     return isUser(caller) && accounts.user(caller.name()).provider() == null;
   }
 
-  private boolean isVouchedFor(CallerIdentity caller) throws StorageException {
+  private boolean isOidcUser(CallerIdentity caller) throws StorageException {
     return isUser(caller) && accounts.user(caller.name()).provider() != null;
   }
 
@@ -291,7 +291,7 @@ record AccountResources(
   /// Rejects unknown paths, since a typo would create a useless token.
   private TokenScope scope(String text) throws StorageException {
     var scope = TokenScope.of(text);
-    if (all.stream().noneMatch(route -> route.isInScope(scope))) {
+    if (allRoutes.stream().noneMatch(route -> route.isInScope(scope))) {
       throw new StorageException.InvalidArgument(
           "scope '%s' matches no API path; see /api/v1/openapi.json".formatted(text));
     }

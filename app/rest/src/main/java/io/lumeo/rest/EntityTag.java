@@ -19,11 +19,11 @@ final class EntityTag {
   private EntityTag() {}
 
   /// Runs a read-only call, and adds an ETag if the response is a single object.
-  static ApiResponse tagged(ApiRoute route, RequestContext call) throws IOException {
-    var answer = route.handle(call);
-    return route.responseBody() instanceof BodyType.JsonObject && !route.isMutating() && answer.status() == 200
-        ? of(route, answer.recordableTree()).map(tag -> answer.withHeader("ETag", tag)).orElse(answer)
-        : answer;
+  static ApiResponse respondWithTag(ApiRoute route, RequestContext call) throws IOException {
+    var response = route.handle(call);
+    return route.responseBody() instanceof BodyType.JsonObject && !route.isMutating() && response.status() == 200
+        ? of(route, response.recordableTree()).map(tag -> response.withHeader("ETag", tag)).orElse(response)
+        : response;
   }
 
   static Optional<String> of(ApiRoute route, @Nullable Object tree) {
@@ -38,7 +38,7 @@ final class EntityTag {
   }
 
   /// Whether an `If-Match` header names this version.
-  static boolean isIn(String header, String tag) {
+  static boolean matches(String header, String tag) {
     return Arrays.stream(header.split(",", -1))
         .map(String::strip)
         .anyMatch(wanted -> wanted.equals("*") || wanted.equals(tag));

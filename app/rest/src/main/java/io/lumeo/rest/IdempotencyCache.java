@@ -24,8 +24,8 @@ import org.jdbi.v3.core.Handle;
 ///
 /// Only successes are cached; refused or failed requests may be retried.
 final class IdempotencyCache {
-  private static final Duration KEPT = Duration.ofDays(1);
-  private static final int LONGEST_KEY = 200;
+  private static final Duration RETENTION = Duration.ofDays(1);
+  private static final int MAX_KEY_LENGTH = 200;
 
   private static final List<String> SCRIPTS =
       List.of(
@@ -55,30 +55,30 @@ final class IdempotencyCache {
   }
 
   /// A change that may have been made already.
-  interface Change {
-    ApiResponse make() throws IOException;
+  interface IdempotentOperation {
+    ApiResponse execute() throws IOException;
   }
 
   /// Applies the change, or replays its first response.
   ///
   /// @param owner the caller; keys are scoped to it
   /// @param request the method, path and body, or a hash of them
-  ApiResponse once(String key, String owner, String request, Change change) throws IOException {
-    if (key.isBlank() || key.length() > LONGEST_KEY) {
+  ApiResponse executeOnce(String key, String owner, String request, IdempotentOperation change) throws IOException {
+    if (key.isBlank() || key.length() > MAX_KEY_LENGTH) {
       throw new StorageException.InvalidArgument(
-          "Idempotency-Key must have 1 to %d characters".formatted(LONGEST_KEY));
+          "Idempotency-Key must have 1 to %d characters".formatted(MAX_KEY_LENGTH));
     }
     var id = Sha256.hex(owner + "\n" + key);
     var known = begin(id, request);
     if (known.isPresent()) {
-      return known.get().answer(request, run);
+      return known.get().replay(request, run);
     }
     var isDone = false;
     try {
-      var answer = change.make();
-      keep(id, answer);
+      var response = change.execute();
+      store(id, response);
       isDone = true;
-      return answer;
+      return response;
     } finally {
       if (!isDone) {
         database.write(handle -> handle.execute("DELETE FROM reply WHERE key = ?", id));
@@ -87,10 +87,10 @@ final class IdempotencyCache {
   }
 
   /// Marks the key as in progress, or returns its existing entry.
-  private Optional<Kept> begin(String id, String request) {
+  private Optional<CachedResponse> begin(String id, String request) {
     long now = clock.millis();
     return database.write(handle -> {
-      handle.execute("DELETE FROM reply WHERE at < ?", now - KEPT.toMillis());
+      handle.execute("DELETE FROM reply WHERE at < ?", now - RETENTION.toMillis());
       var known = find(handle, id);
       if (known.isEmpty()) {
         handle.execute(
@@ -100,11 +100,11 @@ final class IdempotencyCache {
     });
   }
 
-  private static Optional<Kept> find(Handle handle, String id) {
+  private static Optional<CachedResponse> find(Handle handle, String id) {
     return handle
         .select("SELECT * FROM reply WHERE key = ?", id)
         .map((row, _) ->
-            new Kept(
+            new CachedResponse(
                 row.getString("request"),
                 row.getString("run"),
                 row.getInt("status"),
@@ -114,15 +114,15 @@ final class IdempotencyCache {
         .findOne();
   }
 
-  private void keep(String id, ApiResponse answer) {
-    var body = answer.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
-    var headers = new TreeMap<>(answer.headers());
+  private void store(String id, ApiResponse response) {
+    var body = response.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
+    var headers = new TreeMap<>(response.headers());
     headers.remove("Set-Cookie"); // which is a secret
     database.write(handle ->
         handle.execute(
             "UPDATE reply SET status = ?, type = ?, headers = ?, body = ? WHERE key = ?",
-            answer.status(),
-            answer.mediaType(),
+            response.status(),
+            response.mediaType(),
             Json.writeString(headers),
             body,
             id));
@@ -132,10 +132,10 @@ final class IdempotencyCache {
   ///
   /// @param status 0 while the request is in progress
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Kept(
+  private record CachedResponse(
       String request, String run, int status, String type, String headers, byte[] body) {
-    ApiResponse answer(String asked, String now) throws IOException {
-      if (!request.equals(asked)) {
+    ApiResponse replay(String fingerprint, String now) throws IOException {
+      if (!request.equals(fingerprint)) {
         throw new HttpProblemException(
             ProblemCode.KEY_REUSED,
             "this Idempotency-Key was used for a different request; use a new key for each"
@@ -148,13 +148,13 @@ final class IdempotencyCache {
                 : "the server stopped during this request; check whether it took effect,"
                     + " and if not, retry with a new key");
       }
-      var answer = ApiResponse.of(status, type, body);
+      var response = ApiResponse.of(status, type, body);
       if (Json.read(headers.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> map) {
         for (var header : map.entrySet()) {
-          answer = answer.withHeader((String) header.getKey(), (String) header.getValue());
+          response = response.withHeader((String) header.getKey(), (String) header.getValue());
         }
       }
-      return answer.withHeader("Idempotent-Replayed", "true");
+      return response.withHeader("Idempotent-Replayed", "true");
     }
   }
 }

@@ -33,18 +33,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the REST API and the console over HTTP.
 ///
-/// The [HttpServer] passes each request to the [Dispatcher], where the
+/// The [HttpServer] passes each request to the [RestDispatcher], where the
 /// [io.lumeo.http.RequestAuthenticator] identifies the caller and the [RequestRouter] selects the route. Changes
-/// run through [ChangeRequests], and other requests through [Bulkheads].
+/// run through [ChangeRequestHandler], and other requests through [AccountBulkheads].
 public final class RestServer implements AutoCloseable {
 
-  private final Events events;
-  private final @Nullable Tasks tasks;
-  private final Bulkheads bulkheads = new Bulkheads();
+  private final ServerEventBus events;
+  private final @Nullable TaskManager tasks;
+  private final AccountBulkheads bulkheads = new AccountBulkheads();
   private final List<ApiRoute> routes;
   private final HttpServer server;
   private final InetSocketAddress address;
-  private final Optional<InetSocketAddress> openAddress;
+  private final Optional<InetSocketAddress> tlsAddress;
 
   private RestServer(Builder settings) throws IOException {
     this.events = settings.events;
@@ -52,18 +52,18 @@ public final class RestServer implements AutoCloseable {
     this.routes = settings.routes();
     var router = new RequestRouter(routes);
     var dispatcher =
-        new Dispatcher(
-            new AccountCredentials(settings.names, settings.token, settings.accounts),
+        new RestDispatcher(
+            new RestAuthenticator(settings.names, settings.token, settings.accounts),
             router,
-            new ChangeRequests(router, settings.auditor, tasks, settings.replies, bulkheads),
-            new ConsoleFiles(RestServer.class.getClassLoader()),
+            new ChangeRequestHandler(router, settings.auditor, tasks, settings.replies, bulkheads),
+            new ConsoleAssetHandler(RestServer.class.getClassLoader()),
             bulkheads,
             settings.slow);
     this.server = new HttpServer(HttpServer.Profile.API, settings.limits, settings.proxies);
     try {
       var open = settings.open;
       this.address = listen(settings.address, null, dispatcher);
-      this.openAddress =
+      this.tlsAddress =
           open == null
               ? Optional.empty()
               : Optional.of(listen(open.address(), open.certificates(), dispatcher));
@@ -74,7 +74,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   private InetSocketAddress listen(
-      InetSocketAddress wanted, @Nullable TlsCertificateFiles certificates, Dispatcher dispatcher)
+      InetSocketAddress wanted, @Nullable TlsCertificateFiles certificates, RestDispatcher dispatcher)
       throws IOException {
     try {
       return server.listen(wanted, certificates, dispatcher);
@@ -86,7 +86,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   /// The listener for other machines.
-  private record Open(InetSocketAddress address, TlsCertificateFiles certificates) {}
+  private record TlsListener(InetSocketAddress address, TlsCertificateFiles certificates) {}
 
   /// Creates a builder.
   ///
@@ -109,14 +109,14 @@ public final class RestServer implements AutoCloseable {
     private final List<ApiResponse.BodyWriter> metrics = new ArrayList<>();
     private final Set<String> names = new HashSet<>();
     private @Nullable PoolHandle pool;
-    private Events events = new Events();
-    private Auditor auditor = _ -> {};
+    private ServerEventBus events = new ServerEventBus();
+    private RequestAuditor auditor = _ -> {};
     private final SlowRequestLog slow = new SlowRequestLog(Duration.ofMillis(250), 200);
     private @Nullable AccountService accounts;
-    private @Nullable ProviderLogIn provider;
-    private @Nullable Tasks tasks;
+    private @Nullable OidcLoginFlow provider;
+    private @Nullable TaskManager tasks;
     private @Nullable IdempotencyCache replies;
-    private @Nullable Open open;
+    private @Nullable TlsListener open;
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
 
@@ -148,7 +148,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// The event bus for changes. The server closes it when it stops.
-    public Builder events(Events bus) {
+    public Builder events(ServerEventBus bus) {
       events = bus;
       return this;
     }
@@ -161,10 +161,10 @@ public final class RestServer implements AutoCloseable {
 
     /// Enables OIDC login. The provider is first contacted at a login.
     ///
-    /// @param called its display name
+    /// @param displayName its display name
     /// @param roles maps its groups to roles
-    public Builder provider(String called, OidcClient vouching, GroupRoleMapping roles) {
-      provider = new ProviderLogIn(called, vouching, roles);
+    public Builder provider(String displayName, OidcClient oidc, GroupRoleMapping roles) {
+      provider = new OidcLoginFlow(displayName, oidc, roles);
       return this;
     }
 
@@ -178,13 +178,13 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// Enables background tasks. The server stops them when it stops.
-    public Builder tasks(Tasks done) {
-      tasks = done;
+    public Builder tasks(TaskManager manager) {
+      tasks = manager;
       return this;
     }
 
     /// Audits all changes.
-    public Builder auditor(Auditor log) {
+    public Builder auditor(RequestAuditor log) {
       auditor = log;
       return this;
     }
@@ -205,8 +205,8 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @param chain of certificates, in PEM; it and the key are read again when they change
     /// @param key of the first certificate, in PEM
-    public Builder openToOthers(InetSocketAddress where, Path chain, Path key) {
-      open = new Open(where, new TlsCertificateFiles(chain, key));
+    public Builder tlsListener(InetSocketAddress listenAddress, Path chain, Path key) {
+      open = new TlsListener(listenAddress, new TlsCertificateFiles(chain, key));
       return this;
     }
 
@@ -251,8 +251,8 @@ public final class RestServer implements AutoCloseable {
   }
 
   /// The address of the TLS listener, if enabled.
-  public Optional<InetSocketAddress> openAddress() {
-    return openAddress;
+  public Optional<InetSocketAddress> tlsAddress() {
+    return tlsAddress;
   }
 
   /// Stops accepting requests, waits for running ones, and shuts down.

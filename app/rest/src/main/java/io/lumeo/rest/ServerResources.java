@@ -51,7 +51,7 @@ final class ServerResources implements ResourceGroup {
   private final String version;
   private final @Nullable PoolHandle pool;
   private final List<ApiResponse.BodyWriter> pages;
-  private final Events events;
+  private final ServerEventBus events;
   private final SlowRequestLog slow;
   private final List<ApiRoute> all;
   private @Nullable ApiResponse description;
@@ -64,7 +64,7 @@ final class ServerResources implements ResourceGroup {
       String version,
       @Nullable PoolHandle pool,
       List<ApiResponse.BodyWriter> pages,
-      Events events,
+      ServerEventBus events,
       SlowRequestLog slow,
       List<ApiRoute> all) {
     this.instance = instance;
@@ -84,7 +84,7 @@ final class ServerResources implements ResourceGroup {
             .produces(one(HealthView.class)),
         ApiRoute.of("GET", "/health/live", "checks liveness", _ -> live())
             .permitAll()
-            .produces(one(LiveView.class)),
+            .produces(one(LivenessView.class)),
         ApiRoute.of("GET", "/health/ready", "checks readiness", _ -> ready())
             .permitAll()
             .produces(one(HealthView.class)),
@@ -92,17 +92,17 @@ final class ServerResources implements ResourceGroup {
                 "GET",
                 "/debug/jfr",
                 "returns a JDK Flight Recorder recording",
-                new FlightRecording()::answer)
+                new FlightRecordingHandler()::handle)
             .requireRole(UserRole.ADMINISTRATOR)
             .queryParam("seconds", "integer")
             .withDeadline(ApiRoute.LONG_DEADLINE)
-            .produces(other(FlightRecording.MEDIA_TYPE)),
+            .produces(other(FlightRecordingHandler.MEDIA_TYPE)),
         ApiRoute.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
             .produces(other("text/plain")),
         ApiRoute.of("GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
             .produces(other("application/json")),
         ApiRoute.of("GET", "/api/v1/events", "streams changes as server-sent events", this::events)
-            .produces(other(Events.MEDIA_TYPE)),
+            .produces(other(ServerEventBus.MEDIA_TYPE)),
         ApiRoute.of(
                 "GET",
                 "/api/v1/stats/slow-requests",
@@ -112,19 +112,19 @@ final class ServerResources implements ResourceGroup {
   }
 
   /// The liveness response; its status is always `ok`.
-  record LiveView(String status) {}
+  record LivenessView(String status) {}
 
   private HealthView health() throws IOException {
     if (pool == null) {
       return new HealthView(HealthView.OK, version, instance, null);
     }
     var mode = pool.volumes().mode();
-    var isWell = mode == PoolMode.WRITE && !pool.volumes().needsCheck();
-    return new HealthView(isWell ? HealthView.OK : "degraded", version, instance, mode);
+    var isHealthy = mode == PoolMode.WRITE && !pool.volumes().needsCheck();
+    return new HealthView(isHealthy ? HealthView.OK : "degraded", version, instance, mode);
   }
 
   private static ApiResponse live() {
-    return ApiResponse.ok(new LiveView(HealthView.OK));
+    return ApiResponse.ok(new LivenessView(HealthView.OK));
   }
 
   /// A pool that takes no writes can still be read; one that has failed cannot.
@@ -139,9 +139,9 @@ final class ServerResources implements ResourceGroup {
   }
 
   private ApiResponse metrics() throws IOException {
-    var own = pool == null ? ApiResponse.BodyWriter.EMPTY : new Metrics(pool, version).page();
+    var own = pool == null ? ApiResponse.BodyWriter.EMPTY : new PoolMetricsExporter(pool, version).page();
     return ApiResponse.streaming(
-        Metrics.MEDIA_TYPE,
+        PoolMetricsExporter.MEDIA_TYPE,
         out -> {
           own.writeTo(out);
           for (var page : pages) {
@@ -166,7 +166,7 @@ final class ServerResources implements ResourceGroup {
   private ApiResponse events(RequestContext call) {
     var seen = call.headers().find("Last-Event-ID");
     return ApiResponse.streaming(
-        Events.MEDIA_TYPE,
+        ServerEventBus.MEDIA_TYPE,
         out -> {
           try {
             events.stream(seen, out);

@@ -19,7 +19,7 @@ record SessionCookie(String name, boolean isSecure) {
   }
 
   /// The secret in a `Cookie` header.
-  Optional<String> in(String header) {
+  Optional<String> secretFrom(String header) {
     for (var pair : header.split(";", -1)) {
       var parts = pair.strip().split("=", 2);
       if (parts.length == 2 && parts[0].equals(name)) {
@@ -30,7 +30,7 @@ record SessionCookie(String name, boolean isSecure) {
   }
 
   /// The `Set-Cookie` value that stores a secret for `age`; zero deletes the cookie.
-  String keep(String secret, Duration age) {
+  String setCookieHeader(String secret, Duration age) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%s"
         .formatted(name, secret, age.toSeconds(), isSecure ? "; Secure" : "");
   }

@@ -11,24 +11,24 @@ import java.util.Comparator;
 import java.util.List;
 
 /// The REST routes for background tasks, running and ended.
-record TaskResources(Tasks tasks) implements ResourceGroup {
+record TaskResources(TaskManager tasks) implements ResourceGroup {
   static final String TASKS = "/api/v1/tasks";
-  private static final String[] NARROWED = {"state", "verb", "by"};
+  private static final String[] FILTER_FIELDS = {"state", "verb", "by"};
 
   @Override
   public List<ApiRoute> routes() {
     return List.of(
         ApiRoute.of("GET", TASKS, "lists the tasks, newest first", this::list)
             .paged()
-            .filterableBy(NARROWED)
+            .filterableBy(FILTER_FIELDS)
             .produces(many(TaskView.class)),
         ApiRoute.of("GET", TASKS + "/{task}", "returns a task", this::task).produces(one(TaskView.class)),
         ApiRoute.of("DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
   }
 
   private ApiResponse list(RequestContext call) throws IOException {
-    return Page.of(
-        call, Page.narrowed(call, tasks.list(), NARROWED), TaskView::id, Comparator.reverseOrder());
+    return Paginator.of(
+        call, Paginator.filter(call, tasks.list(), FILTER_FIELDS), TaskView::id, Comparator.reverseOrder());
   }
 
   private ApiResponse task(RequestContext call) throws IOException {

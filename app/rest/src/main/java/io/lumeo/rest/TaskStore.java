@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /// Stores tasks as JSON in the state database.
 final class TaskStore {
-  private static final int MOST_KEPT = 1000;
+  private static final int MAX_TASKS = 1000;
 
   private static final List<String> SCRIPTS =
       List.of(
@@ -41,7 +41,7 @@ final class TaskStore {
       return handle.execute(
           "DELETE FROM task WHERE state <> 'RUNNING' AND id <="
               + " (SELECT id FROM task ORDER BY id DESC LIMIT 1 OFFSET ?)",
-          MOST_KEPT);
+          MAX_TASKS);
     });
   }
 

@@ -36,14 +36,14 @@ public record TaskView(
     CANCELLED
   }
 
-  TaskView at(long nowDone, long nowTotal) {
+  TaskView withProgress(long nowDone, long nowTotal) {
     return new TaskView(
         id, title, verb, object, state, nowDone, nowTotal, startedAt, endedAt, by, plan, problem,
         result);
   }
 
-  TaskView ended(State end, Instant at, @Nullable ErrorResponse why, @Nullable Object came) {
+  TaskView withOutcome(State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
     return new TaskView(
-        id, title, verb, object, end, done, total, startedAt, at, by, plan, why, came);
+        id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value);
   }
 }

@@ -25,11 +25,11 @@ class AccountResourcesTest {
 
   @TempDir Path directory;
 
-  private Api api;
+  private RestApiFixture api;
 
   @BeforeEach
   void serve() throws Exception {
-    api = new Api(directory);
+    api = new RestApiFixture(directory);
   }
 
   @AfterEach
@@ -56,18 +56,18 @@ class AccountResourcesTest {
 
   private static Browser browser(HttpResponse<String> response) throws Exception {
     var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
-    return new Browser(cookie.split(";", 2)[0], (String) Api.json(response).get("csrf"));
+    return new Browser(cookie.split(";", 2)[0], (String) RestApiFixture.json(response).get("csrf"));
   }
 
   private Browser user(String name, String role) throws Exception {
     var wanted =
         "{\"name\":\"%s\",\"role\":\"%s\",\"password\":\"%s\"}".formatted(name, role, PASSWORD);
-    assertThat(api.own("POST", "/api/v1/users", wanted).statusCode()).isEqualTo(201);
+    assertThat(api.sendAsOwner("POST", "/api/v1/users", wanted).statusCode()).isEqualTo(201);
     return logIn("{\"user\":\"%s\",\"password\":\"%s\"}".formatted(name, PASSWORD));
   }
 
   @Test
-  void theFirstOneComesByALinkThatHoldsOnce() throws Exception {
+  void theFirstLoginUsesAOneTimeLink() throws Exception {
     var link = "{\"link\":\"%s\"}".formatted(api.accounts.createLoginCode());
 
     var response = api.send("POST", "/api/v1/session", link);
@@ -76,7 +76,7 @@ class AccountResourcesTest {
     assertThat(response.headers().firstValue("Set-Cookie").orElseThrow())
         .contains("HttpOnly", "SameSite=Strict", "Path=/")
         .doesNotContain("Secure");
-    var session = Api.json(api.send("GET", "/api/v1/session", "", browser.reading()));
+    var session = RestApiFixture.json(api.send("GET", "/api/v1/session", "", browser.reading()));
     assertThat(session.get("user")).isEqualTo("owner");
     assertThat(session.get("role")).isEqualTo("administrator");
     assertThat(session.get("csrf")).isEqualTo(browser.csrf());
@@ -101,7 +101,7 @@ class AccountResourcesTest {
 
   /// Or an operator would read the owner's token through a volume, and be the owner.
   @Test
-  void onlyAnAdministratorMakesAVolumeOverAFile() throws Exception {
+  void externalOriginRequiresAnAdministrator() throws Exception {
     var file = directory.resolve("token");
     var volume = "{\"name\":\"v\",\"sizeBytes\":4096,\"externalOrigin\":\"%s\"}".formatted(file);
 
@@ -113,7 +113,7 @@ class AccountResourcesTest {
     assertThat(api.status("POST", "/api/v1/systems/local/plans", Json.writeString(change), operator))
         .isEqualTo(403);
     var plan =
-        Api.json(api.own("POST", "/api/v1/systems/local/plans", Json.writeString(change))).get("id");
+        RestApiFixture.json(api.sendAsOwner("POST", "/api/v1/systems/local/plans", Json.writeString(change))).get("id");
     assertThat(api.status("POST", "/api/v1/systems/local/plans/" + plan + "/apply", "", operator))
         .isEqualTo(403);
 
@@ -133,16 +133,16 @@ class AccountResourcesTest {
   }
 
   @Test
-  void aPageFromElsewhereChangesNothing() throws Exception {
+  void rejectsCrossOriginChanges() throws Exception {
     var response =
-        api.own("POST", "/api/v1/systems/local/volumes", "{}", "Origin", "https://evil.example");
+        api.sendAsOwner("POST", "/api/v1/systems/local/volumes", "{}", "Origin", "https://evil.example");
 
     assertThat(response.statusCode()).isEqualTo(403);
     assertThat(response.body()).contains("evil.example");
   }
 
   @Test
-  void whoLoggedOutIsNobody() throws Exception {
+  void logoutEndsTheSession() throws Exception {
     var browser = user("ada", "viewer");
 
     var left = api.send("DELETE", "/api/v1/session", "", browser.changing());
@@ -155,7 +155,7 @@ class AccountResourcesTest {
   }
 
   @Test
-  void whoKnowsThePasswordCanChangeIt() throws Exception {
+  void changingThePasswordRequiresTheCurrentOne() throws Exception {
     var ada = user("ada", "viewer");
     var change = "{\"currentPassword\":\"%s\",\"password\":\"another %s\"}";
     var path = "/api/v1/session/password";
@@ -169,9 +169,9 @@ class AccountResourcesTest {
   }
 
   @Test
-  void aProgramShowsATokenThatIsToldOnce() throws Exception {
-    var made = api.own("POST", "/api/v1/tokens", "{\"name\":\"ci\",\"role\":\"viewer\"}");
-    var secret = (String) Api.json(made).get("secret");
+  void aTokenSecretIsReturnedOnce() throws Exception {
+    var made = api.sendAsOwner("POST", "/api/v1/tokens", "{\"name\":\"ci\",\"role\":\"viewer\"}");
+    var secret = (String) RestApiFixture.json(made).get("secret");
     var bearer = "Bearer " + secret;
 
     assertThat(made.statusCode()).isEqualTo(201);
@@ -179,11 +179,11 @@ class AccountResourcesTest {
             api.send("GET", "/api/v1/systems/local/volumes", "", "Authorization", bearer)
                 .statusCode())
         .isEqualTo(200);
-    assertThat(api.own("GET", "/api/v1/tokens", "").body())
+    assertThat(api.sendAsOwner("GET", "/api/v1/tokens", "").body())
         .contains("\"secret\":null")
         .doesNotContain(secret);
     assertThat(api.deeds.toString()).contains("token.create").doesNotContain(secret);
-    api.own("DELETE", made.headers().firstValue("Location").orElseThrow(), "");
+    api.sendAsOwner("DELETE", made.headers().firstValue("Location").orElseThrow(), "");
     assertThat(
             api.send("GET", "/api/v1/systems/local/volumes", "", "Authorization", bearer)
                 .statusCode())
@@ -191,12 +191,12 @@ class AccountResourcesTest {
   }
 
   @Test
-  void aTokenWithScopesIsForNothingElse() throws Exception {
+  void scopesRestrictAToken() throws Exception {
     var wanted = "{\"name\":\"backup\",\"role\":\"%s\",\"scopes\":[\"%s\"]}";
     var made =
-        api.own("POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
-    var shown = new String[] {"Authorization", "Bearer " + Api.json(made).get("secret")};
-    api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
+        api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
+    var shown = new String[] {"Authorization", "Bearer " + RestApiFixture.json(made).get("secret")};
+    api.volumes.volumes().createVolume("v", RestApiFixture.MIB, Set.of(), null, null);
 
     var snapshot = "{\"name\":\"s\",\"origin\":\"v\"}";
     assertThat(api.send("POST", "/api/v1/systems/local/snapshots", snapshot, shown).statusCode())
@@ -206,37 +206,37 @@ class AccountResourcesTest {
     var refused = api.send("DELETE", "/api/v1/systems/local/volumes/v", "", shown);
     assertThat(refused.statusCode()).isEqualTo(403);
     assertThat(refused.body()).contains("the token of backup is limited to systems/local/snapshots");
-    assertThat(api.deeds.getLast().outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
+    assertThat(api.deeds.getLast().outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
     assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", shown).statusCode())
         .isEqualTo(403);
 
-    assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
+    assertThat(api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
         .contains("scope 'snapshot' matches no API path");
-    assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("administrator", "users")).body())
+    assertThat(api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("administrator", "users")).body())
         .contains("omit the scopes");
   }
 
   /// An account may be disabled while its event stream is open.
   @Test
-  void whoIsShutOutHearsNoMore() throws Exception {
+  void disablingAUserEndsTheEventStream() throws Exception {
     var ada = user("ada", "viewer");
     var watching = new FutureTask<>(() -> api.send("GET", "/api/v1/events", "", ada.reading()));
     Thread.startVirtualThread(watching);
-    await().forever().until(() -> api.events.watchers() == 1); // which the time limit ends
+    await().forever().until(() -> api.events.subscribers() == 1); // which the time limit ends
 
-    api.own("PUT", "/api/v1/users/ada", "{\"disabled\":true}");
+    api.sendAsOwner("PUT", "/api/v1/users/ada", "{\"disabled\":true}");
 
     await()
         .forever()
         .until(() -> {
-          api.events.publish(Events.Type.TASK, Map.of("id", "1"));
-          return api.events.watchers() == 0;
+          api.events.publish(ServerEventBus.Type.TASK, Map.of("id", "1"));
+          return api.events.subscribers() == 0;
         });
     assertThat(watching.get().statusCode()).isEqualTo(200);
   }
 
   @Test
-  void guessingIsToldToWait() throws Exception {
+  void passwordGuessingIsRateLimited() throws Exception {
     var guess = "{\"user\":\"ada\",\"password\":\"guess guess\"}";
     var response = api.send("POST", "/api/v1/session", guess);
     for (int i = 0; i < 100 && response.statusCode() == 401; i++) {
@@ -249,18 +249,18 @@ class AccountResourcesTest {
   }
 
   @Test
-  void whoLogsInAndWhoFailsToIsWrittenDownWithoutSecrets() throws Exception {
+  void loginsAreAuditedWithoutSecrets() throws Exception {
     var browser = user("ada", "viewer");
     api.send("POST", "/api/v1/session", "{\"user\":\"ada\",\"password\":\"guess guess\"}");
     api.send("DELETE", "/api/v1/users/ada", "", browser.changing());
 
     assertThat(api.deeds)
-        .extracting(AuditEvent::verb, deed -> deed.caller().name(), AuditEvent::outcome)
+        .extracting(RequestAuditEvent::verb, deed -> deed.caller().name(), RequestAuditEvent::outcome)
         .containsExactly(
-            tuple("user.create", "owner", AuditEvent.Outcome.DONE),
-            tuple("session.create", "ada", AuditEvent.Outcome.DONE),
-            tuple("session.create", "anonymous", AuditEvent.Outcome.REFUSED),
-            tuple("user.delete", "ada", AuditEvent.Outcome.REFUSED));
+            tuple("user.create", "owner", RequestAuditEvent.Outcome.DONE),
+            tuple("session.create", "ada", RequestAuditEvent.Outcome.DONE),
+            tuple("session.create", "anonymous", RequestAuditEvent.Outcome.REFUSED),
+            tuple("user.delete", "ada", RequestAuditEvent.Outcome.REFUSED));
     assertThat(api.deeds.get(1).after()).isEqualTo(Map.of("user", "ada", "role", "viewer"));
     assertThat(api.deeds.get(2).problem()).contains("'ada'");
     assertThat(api.deeds.get(0).caller().from()).isEqualTo("127.0.0.1");

@@ -28,11 +28,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostileRequestTest {
   @TempDir Path directory;
 
-  private Api api;
+  private RestApiFixture api;
 
   @BeforeEach
   void serve() throws Exception {
-    api = new Api(directory);
+    api = new RestApiFixture(directory);
   }
 
   @AfterEach
@@ -90,7 +90,7 @@ class HostileRequestTest {
         "/api/v1/systems/local/volumes/\u001b[2J",
         "/api/v1/systems/local/volumes/a\0b"
       })
-  void noPathLeadsOutOfTheResources(String path) throws Exception {
+  void rejectsPathTraversal(String path) throws Exception {
     var answer = send("GET " + path, "Host: localhost\r\n", "");
 
     assertThat(answer)
@@ -99,7 +99,7 @@ class HostileRequestTest {
   }
 
   @Test
-  void aPathWithoutEndIsRefused() throws Exception {
+  void rejectsAnOverlongPath() throws Exception {
     assertThat(
             send(
                 "GET /api/v1/systems/local/volumes/" + "a/".repeat(50_000),
@@ -149,7 +149,7 @@ class HostileRequestTest {
 
   @ParameterizedTest
   @MethodSource("bodies")
-  void onlyJsonInUtf8IsTakenForIt(String body) throws Exception {
+  void acceptsOnlyUtf8Json(String body) throws Exception {
     var answer =
         send(
             "POST /api/v1/systems/local/volumes",
@@ -216,7 +216,7 @@ class HostileRequestTest {
         "Transfer-Encoding: chunked\r\n\r\n-1\r\n",
         "Transfer-Encoding: chunked\r\n\r\n7fffffff\r\n{more}"
       })
-  void aBodyWithoutEndIsRefused(String headersAndBody) throws Exception {
+  void rejectsAnOversizedBody(String headersAndBody) throws Exception {
     var answer =
         exchange(
             "POST /api/v1/systems/local/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nContent-Type: application/json\r\n%s"
@@ -229,7 +229,7 @@ class HostileRequestTest {
 
   /// Request bodies use memory, and this route needs no authentication.
   @Test
-  void whoHasShownNothingSendsLittle() throws Exception {
+  void unauthenticatedBodiesAreLimited() throws Exception {
     var longest = " ".repeat(HttpRequestBody.MAX_UNAUTHENTICATED_BYTES);
     var headers = "Host: localhost\r\nContent-Type: application/json\r\n";
 
@@ -241,10 +241,10 @@ class HostileRequestTest {
 
   /// Idle connections use the memory of the process that serves the volumes.
   @Test
-  void whoSaysNothingMakesRoomForTheNext() throws Exception {
+  void idleConnectionsAreEvicted() throws Exception {
     api.close();
     api =
-        new Api(
+        new RestApiFixture(
             directory,
             UnaryOperator.identity(),
             http -> http.limits(new HttpLimits(2, 9, 9, Duration.ofMinutes(1))));
@@ -285,13 +285,13 @@ class HostileRequestTest {
         "Host: evil.example\r\nX-Forwarded-Host: localhost\r\n",
         ""
       })
-  void noOtherNameLeadsHere(String headers) throws Exception {
+  void rejectsUnknownHostNames(String headers) throws Exception {
     assertThat(send("GET /api/v1/systems/local/volumes", headers, ""))
         .matches("(?s)HTTP/1\\.1 4(00|21) .*");
   }
 
   @Test
-  void headersWithoutEndAreRefused() throws Exception {
+  void rejectsOversizedHeaders() throws Exception {
     var answer =
         send(
             "GET /api/v1/systems/local/volumes",
@@ -306,7 +306,7 @@ class HostileRequestTest {
 
   /// The text is returned verbatim and never as HTML.
   @Test
-  void whatLooksLikeAScriptStaysJson() throws Exception {
+  void scriptContentStaysJson() throws Exception {
     var answer = send("GET /api/v1/%3Cscript%3Ealert(1)%3C/script%3E", "Host: localhost\r\n", "");
 
     assertThat(answer)

@@ -38,7 +38,7 @@ class HttpLimitsTest {
 
   @TempDir Path directory;
   private final List<Socket> sockets = new ArrayList<>();
-  private Api api;
+  private RestApiFixture api;
 
   @AfterEach
   void stop() throws IOException {
@@ -90,7 +90,7 @@ class HttpLimitsTest {
     var impatient = ApiRoute.of("GET", "/api/soon", "", _ -> ApiResponse.noContent());
     serve(PATIENT, large(), impatient.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < Bulkheads.READS; i++) {
+    for (int i = 0; i < AccountBulkheads.MAX_READS; i++) {
       assertThat(status(ask("GET /api/large", viewer))).isEqualTo(200);
     }
 
@@ -117,7 +117,7 @@ class HttpLimitsTest {
         ApiRoute.of("POST", "/api/long", "", compute).readOnly().withDeadline(NEVER),
         ApiRoute.of("POST", "/api/soon", "", compute).readOnly().withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < Bulkheads.COMPUTATIONS; i++) {
+    for (int i = 0; i < AccountBulkheads.MAX_COMPUTATIONS; i++) {
       ask("POST /api/long", viewer);
     }
     ask("POST /api/long", api.token.authorization());
@@ -133,7 +133,7 @@ class HttpLimitsTest {
   }
 
   @Test
-  void atItsDeadlineARequestIsAnsweredAndItsWorkIsStopped() throws Exception {
+  void aReadIsCanceledAtItsDeadline() throws Exception {
     var stopped = new CountDownLatch(1);
     ApiRoute.RouteHandler endless =
         call -> {
@@ -148,7 +148,7 @@ class HttpLimitsTest {
     // On a busy machine the deadline may pass before the work has begun.
     await()
         .untilAsserted(() -> {
-          var response = api.own("GET", "/api/endless", "");
+          var response = api.sendAsOwner("GET", "/api/endless", "");
           assertThat(response.statusCode()).isEqualTo(503);
           assertThat(response.body()).contains("deadline-exceeded", "GET /api/endless");
           assertThat(stopped.getCount()).isZero();
@@ -156,7 +156,7 @@ class HttpLimitsTest {
   }
 
   @Test
-  void atItsDeadlineAChangeIsAnsweredAndThenFinishedAndRecorded() throws Exception {
+  void aChangeContinuesAfterItsDeadline() throws Exception {
     var end = new Semaphore(0);
     ApiRoute.RouteHandler slow =
         call -> {
@@ -169,19 +169,19 @@ class HttpLimitsTest {
     var route = ApiRoute.of("PUT", "/api/v1/things/{thing}", "", slow);
     serve(PATIENT, route.withDeadline(Duration.ofMillis(100)));
     Callable<Integer> first =
-        () -> api.own("PUT", "/api/v1/things/a", "", "Idempotency-Key", "k").statusCode();
+        () -> api.sendAsOwner("PUT", "/api/v1/things/a", "", "Idempotency-Key", "k").statusCode();
 
     // On a busy machine the deadline may pass before the change has begun.
     await().until(first, status -> status == 504);
     assertThat(first.call()).as("under way").isIn(409, 503);
-    var second = api.own("PUT", "/api/v1/things/a", "");
+    var second = api.sendAsOwner("PUT", "/api/v1/things/a", "");
     assertThat(second.statusCode()).isEqualTo(503);
     assertThat(second.body()).contains("deadline-exceeded", "nothing was changed");
 
     end.release(2);
     await().until(first, status -> status == 204);
     api.server.close();
-    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == AuditEvent.Outcome.DONE).hasSize(1);
+    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == RequestAuditEvent.Outcome.DONE).hasSize(1);
     assertThat(end.availablePermits()).as("left by the second").isOne();
   }
 
@@ -195,7 +195,7 @@ class HttpLimitsTest {
           return ApiResponse.noContent();
         };
     serve(PATIENT, ApiRoute.of("POST", "/api/v1/things", "", endless).withDeadline(Duration.ofMillis(100)));
-    await().until(() -> api.own("POST", "/api/v1/things", "").statusCode() == 504);
+    await().until(() -> api.sendAsOwner("POST", "/api/v1/things", "").statusCode() == 504);
 
     api.server.close();
 
@@ -218,20 +218,20 @@ class HttpLimitsTest {
         ApiRoute.of("POST", "/api/v1/slows", "", slow).requireRole(UserRole.VIEWER),
         quick.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < Bulkheads.CHANGES; i++) {
+    for (int i = 0; i < AccountBulkheads.MAX_CHANGES; i++) {
       ask("POST /api/v1/slows", viewer);
     }
-    begun.acquire(Bulkheads.CHANGES);
+    begun.acquire(AccountBulkheads.MAX_CHANGES);
 
     assertThat(status(ask("POST /api/v1/quicks", viewer))).isEqualTo(429);
     var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
-    assertThat(api.own("POST", "/api/v1/systems/local/volumes", volume).statusCode())
+    assertThat(api.sendAsOwner("POST", "/api/v1/systems/local/volumes", volume).statusCode())
         .isEqualTo(200);
-    end.release(Bulkheads.CHANGES);
+    end.release(AccountBulkheads.MAX_CHANGES);
   }
 
   @Test
-  void aBodyThatComesDropByDropIsNotWaitedFor() throws Exception {
+  void aSlowBodyTimesOut() throws Exception {
     serve(new HttpLimits(99, 99, 99, Duration.ofMillis(100)));
     var socket =
         ask(
@@ -250,14 +250,14 @@ class HttpLimitsTest {
     var file = Files.writeString(directory.resolve("report"), text);
     serve(PATIENT, ApiRoute.of("GET", "/api/file", "", _ -> ApiResponse.file("text/plain", file)));
 
-    assertThat(api.own("GET", "/api/file", "").body()).isEqualTo(text);
-    assertThat(api.own("HEAD", "/api/file", "").headers().firstValue("Content-Length"))
+    assertThat(api.sendAsOwner("GET", "/api/file", "").body()).isEqualTo(text);
+    assertThat(api.sendAsOwner("HEAD", "/api/file", "").headers().firstValue("Content-Length"))
         .hasValue("100000");
   }
 
   private void serve(HttpLimits limits, ApiRoute... routes) throws IOException {
     api =
-        new Api(
+        new RestApiFixture(
             directory,
             UnaryOperator.identity(),
             http -> http.limits(limits).resources(() -> List.of(routes)));
@@ -269,8 +269,8 @@ class HttpLimitsTest {
   }
 
   private String viewer() throws Exception {
-    var made = api.own("POST", "/api/v1/tokens", "{\"name\":\"eve\",\"role\":\"viewer\"}");
-    return "Bearer " + Api.json(made).get("secret");
+    var made = api.sendAsOwner("POST", "/api/v1/tokens", "{\"name\":\"eve\",\"role\":\"viewer\"}");
+    return "Bearer " + RestApiFixture.json(made).get("secret");
   }
 
   private Socket connect(String from) throws IOException {

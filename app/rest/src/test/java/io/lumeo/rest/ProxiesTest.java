@@ -30,15 +30,15 @@ class ProxiesTest {
     "10.0.0.1, 'localhost', 10.0.0.1",
     "10.0.0.1, '192.0.2.7, <script>', 10.0.0.1"
   })
-  void onlyWhatOurOwnHaveWrittenIsBelieved(String peer, String rows, String asker) {
+  void trustsOnlyHeadersFromKnownProxies(String peer, String rows, String asker) {
     var row = Arrays.asList(rows.split(";", -1));
     assertThat(OURS.clientAddress(InetAddress.ofLiteral(peer), row).getHostAddress()).isEqualTo(asker);
   }
 
   @Test
-  void whoeverComesByAProxyIsKnown(@TempDir Path directory) throws Exception {
+  void identifiesClientsBehindAProxy(@TempDir Path directory) throws Exception {
     var proxy = List.of(InetAddress.getLoopbackAddress());
-    try (var api = new Api(directory, UnaryOperator.identity(), http -> http.proxies(proxy))) {
+    try (var api = new RestApiFixture(directory, UnaryOperator.identity(), http -> http.proxies(proxy))) {
       var guess = "{\"user\": \"ada\", \"password\": \"a guess\"}";
       api.send("POST", "/api/v1/session", guess, TrustedProxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
 

@@ -7,11 +7,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.service.client.Clients;
+import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.Watcher;
+import io.lumeo.service.client.CancelingProgressRecorder;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -109,7 +109,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aVolumeIsMadeShownChangedAndDeleted() throws Exception {
+  void createsReadsUpdatesAndDeletesAVolume() throws Exception {
     var made =
         send("POST", "/api/v1/systems/local/volumes", "{\"name\":\"v\",\"sizeBytes\":1048576}");
     var path = "/api/v1/systems/local/volumes/" + uuid("v");
@@ -153,7 +153,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void volumesAndSnapshotsAreNotTakenForEachOther() throws Exception {
+  void distinguishesVolumesFromSnapshots() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
     local.volumes().createSnapshot("s", "v", Set.of());
 
@@ -163,7 +163,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void theMapOfThePoolIsWhatThePoolSays() throws Exception {
+  void theAllocationMapMatchesThePool() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
     assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation?parts=8", "").body())
         .isEqualTo(Json.writeString(local.allocation(8)));
@@ -175,7 +175,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void theClientDoesWhatTheServerCan() throws Exception {
+  void theClientSupportsAllOperations() throws Exception {
     apply(volume("v"));
     try (var device = local.volumes().open("v")) {
       device.write(0, MemorySegment.ofArray(new byte[] {1}));
@@ -235,7 +235,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void failuresComeBackAsWhatTheyWere() throws Exception {
+  void failuresKeepTheirType() throws Exception {
     apply(volume("v"));
 
     assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageSystemException.AlreadyExists.class);
@@ -267,14 +267,14 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aPlanThatWasCutInTheServerIsFoundAndFinished() throws Exception {
+  void resumesAnInterruptedPlan() throws Exception {
     var copy =
         new Change.BeginCopy(
             local.pool().uuid(), "copy", GIB, null, "s", "o", Instant.EPOCH, new TreeSet<>());
     apply(copy);
     var changes = new AtomicInteger();
     serve(
-        new Lent() {
+        new DelegatingPool() {
           @Override
           public void relabel(io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags)
               throws IOException {
@@ -297,7 +297,7 @@ class RestServerTest extends RestServerTestBase {
 
   /// Otherwise the change would not be audited.
   @Test
-  void whatAServerWasToMakeIsNotMadeWithoutIt() throws Exception {
+  void aServerPlanIsNotAppliedLocally() throws Exception {
     var dir =
         new DirectoryPoolSystem(
             "far", directory, directory.resolve("here"), InstantSource.system(), new Random(1));
@@ -332,13 +332,13 @@ class RestServerTest extends RestServerTestBase {
           GET    | /api/v1/systems/local/volumes/..%2Fv | ^^                    | 404 | does not exist
           POST   | /api/v1/systems/local/pools/pool/messages | {"message":"format"} | 400 | format
           """)
-  void whatIsNotUnderstoodIsAProblem(
+  void invalidRequestsReturnAProblem(
       String method, String path, String body, int status, String detail) throws Exception {
     assertProblem(send(method, path, body), status, detail);
   }
 
   @Test
-  void aWrongMethodIsToldTheRightOnes() throws Exception {
+  void aWrongMethodReturnsTheAllowedOnes() throws Exception {
     var response = send("PUT", "/api/v1/systems/local/volumes", "{}");
 
     assertThat(response.headers().firstValue("Allow")).hasValue("GET, POST");
@@ -346,7 +346,7 @@ class RestServerTest extends RestServerTestBase {
 
   /// As monitors do, and `curl --head`.
   @Test
-  void whoWantsTheHeadOnlyIsSentIt() throws Exception {
+  void supportsHeadRequests() throws Exception {
     var whole = send("GET", "/api/v1/systems/local/volumes", "");
     var head = send("HEAD", "/api/v1/systems/local/volumes", "");
 
@@ -402,7 +402,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void whatIsNotHttpIsAProblemToo() throws Exception {
+  void malformedHttpReturnsAProblem() throws Exception {
     assertThat(raw("GET /health HTTP/9.9\r\nHost: localhost\r\n\r\n"))
         .contains("application/problem+json")
         .doesNotContain("Exception");
@@ -418,7 +418,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aTakenPortIsSaidInOneLine() {
+  void reportsAPortInUse() {
     assertThatThrownBy(() -> start(server.address().getPort()))
         .isInstanceOf(StorageException.Busy.class)
         .hasMessageContaining("REST cannot listen on 127.0.0.1:" + server.address().getPort())
@@ -426,7 +426,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void theNamesOfTheMetricsStay() throws Exception {
+  void metricNamesAreStable() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
 
     var response = send("GET", "/metrics", "");
@@ -469,9 +469,9 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void longWorkTellsWhoWatchesHowFarItIs() throws Exception {
+  void longOperationsStreamProgress() throws Exception {
     apply(volume("v"));
-    var watcher = new Watcher(Long.MAX_VALUE);
+    var watcher = new CancelingProgressRecorder(Long.MAX_VALUE);
 
     remote.apply(remote.plan(new Change.Trim(uuid("v"))), watcher);
 
@@ -483,7 +483,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aFailureInTheMiddleOfLongWorkIsTheLastLineAndOneBeforeItAnAnswerAsEver() throws Exception {
+  void failuresAreReportedBeforeAndDuringStreaming() throws Exception {
     apply(volume("v"));
     serveInstead(_ -> {
       throw new StorageException.OutOfSpace("no space for it; make some");
@@ -499,7 +499,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void longWorkStopsWhenNobodyWatchesAnyMore() throws Exception {
+  void longOperationsStopWhenTheClientDisconnects() throws Exception {
     apply(volume("v"));
     var stopped = new CountDownLatch(2);
     var working = new Semaphore(0);
@@ -513,7 +513,7 @@ class RestServerTest extends RestServerTestBase {
     });
 
     var plan = remote.plan(new Change.Trim(uuid("v")));
-    assertThatThrownBy(() -> remote.apply(plan, new Watcher(2)))
+    assertThatThrownBy(() -> remote.apply(plan, new CancelingProgressRecorder(2)))
         .isInstanceOf(StorageSystemException.Cancelled.class);
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       var request =
@@ -534,14 +534,14 @@ class RestServerTest extends RestServerTestBase {
   }
 
   /// Long work of a test.
-  private interface Work {
+  private interface LongOperation {
     long run(PoolProgressMonitor progress) throws IOException;
   }
 
   /// Serves the same pool, where trimming is `work`.
-  private void serveInstead(Work work) throws IOException {
+  private void serveInstead(LongOperation work) throws IOException {
     serve(
-        new Lent() {
+        new DelegatingPool() {
           @Override
           public long trim(io.lumeo.thin.volume.ThinVolume volume, PoolProgressMonitor progress)
               throws IOException {
@@ -551,8 +551,8 @@ class RestServerTest extends RestServerTestBase {
   }
 
   /// The pool, for a test that overrides one of its changes.
-  private class Lent extends PoolHandle {
-    Lent() {
+  private class DelegatingPool extends PoolHandle {
+    DelegatingPool() {
       super(local.volumes(), local::exports);
     }
 
@@ -568,7 +568,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aVolumeIsRolledBackOnlyToWhatItComesFromOrWhatComesFromIt() throws Exception {
+  void rollbackRequiresARelatedSnapshot() throws Exception {
     local.volumes().createVolume("a", GIB, Set.of(), null, null);
     local.volumes().createVolume("b", GIB, Set.of(), null, null);
     local.volumes().createSnapshot("a1", "a", Set.of());
@@ -585,7 +585,7 @@ class RestServerTest extends RestServerTestBase {
 
   /// A deletion holds off everything else until it is done.
   @Test
-  void theServerSaysThatItLivesWhateverItDoes() throws Exception {
+  void aBusyServerPassesLivenessChecks() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
     var deleting = new CountDownLatch(1);
     var asked = new CountDownLatch(1);
@@ -606,7 +606,7 @@ class RestServerTest extends RestServerTestBase {
         });
     assertThat(isOver(deleting)).isTrue();
 
-    assertThat(Clients.health(server.address()).status()).isEqualTo("ok");
+    assertThat(ClientTestAccess.health(server.address()).status()).isEqualTo("ok");
 
     asked.countDown();
     deletion.join();
@@ -647,12 +647,12 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void aServerThatRunsAndIsSilentIsNotTakenForGone() throws Exception {
+  void anUnresponsiveServerIsNotTreatedAsStopped() throws Exception {
     try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       running("test", silent.getLocalPort()).write(directory);
       // The later ones find its queue of connections full.
       for (int i = 0; i < 5; i++) {
-        assertThatThrownBy(() -> Clients.find(directory, Duration.ofMillis(50)))
+        assertThatThrownBy(() -> ClientTestAccess.find(directory, Duration.ofMillis(50)))
             .isInstanceOf(StorageException.Busy.class)
             .hasMessageContaining(
                 "(process %d) is running but not responding", ProcessHandle.current().pid());

@@ -4,7 +4,7 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.service.client.Clients;
+import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
@@ -64,11 +64,11 @@ abstract class RestServerTestBase {
   }
 
   RestServer.Builder serving(PoolHandle volumes, InetSocketAddress address) {
-    return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
+    return RestApiFixture.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
   }
 
   PoolServerClient client() {
-    return Clients.of(running("test"), token);
+    return ClientTestAccess.of(running("test"), token);
   }
 
   StorageSystem remote() {
@@ -79,7 +79,7 @@ abstract class RestServerTestBase {
             directory.resolve("here"),
             InstantSource.system(),
             new Random(1));
-    return Clients.remote(client(), here);
+    return ClientTestAccess.remote(client(), here);
   }
 
   RunningServer running(String instance) {

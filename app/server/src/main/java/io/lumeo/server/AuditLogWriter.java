@@ -6,9 +6,9 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.CallerIdentity;
-import io.lumeo.rest.AuditEvent;
-import io.lumeo.rest.Auditor;
-import io.lumeo.rest.operations.CallRequester;
+import io.lumeo.rest.RequestAuditEvent;
+import io.lumeo.rest.RequestAuditor;
+import io.lumeo.rest.operations.HttpRequester;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -25,20 +25,20 @@ import java.util.concurrent.ConcurrentHashMap;
 /// the reserve. The owner is never limited.
 ///
 /// Thread-safe.
-final class AuditLogWriter implements Auditor {
+final class AuditLogWriter implements RequestAuditor {
   /// Configuration text is omitted: it has its own history, with secrets masked.
   private static final String TEXT = "text";
 
   /// Limits a path or name that the caller supplies.
-  private static final int LONGEST_TARGET = 300;
+  private static final int MAX_TARGET_LENGTH = 300;
 
-  private static final int LONGEST_PROBLEM = 2000;
+  private static final int MAX_MESSAGE_LENGTH = 2000;
 
   private final AuditLog audit;
   private final InstantSource clock;
 
   /// By actor. All unauthenticated clients share one entry, so the map is bounded.
-  private final Map<String, RefusalRateLimit> refusals = new ConcurrentHashMap<>();
+  private final Map<String, FailedRequestRateLimiter> refusals = new ConcurrentHashMap<>();
 
   /// An auditor that writes to the record of the agent in the same process.
   AuditLogWriter(AuditLog audit, InstantSource clock) {
@@ -49,7 +49,7 @@ final class AuditLogWriter implements Auditor {
   @Override
   public void admit(CallerIdentity caller, String verb) throws IOException {
     var reserve = audit.reserve();
-    if (verb.equals(AuditEvent.LOG_IN) || verb.equals(AuditEvent.LOG_OUT)) {
+    if (verb.equals(RequestAuditEvent.LOGIN) || verb.equals(RequestAuditEvent.LOGOUT)) {
       if (!reserve.isHalfSpent()) {
         reserve.release(); // a user must be able to log in to free space
       }
@@ -68,7 +68,7 @@ final class AuditLogWriter implements Auditor {
     try {
       audit.admit(verb);
     } catch (IOException e) {
-      throw notDone(e);
+      throw auditFailure(e);
     }
   }
 
@@ -86,28 +86,28 @@ final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public Auditor.Ending begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
+  public RequestAuditor.OutcomeRecorder begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
     requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
-        AuditEntry.of(CallRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
+        AuditEntry.of(HttpRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
             .withTargets(bounded(targets), "");
     try {
       var pending = PendingChange.begin(audit, intent);
-      return deeds -> {
-        deeds.forEach(event -> refusalsOf(caller).countAfterIntent(event, clock.instant()));
-        pending.end(deeds.stream().map(event -> entry(event, "")).toList());
+      return events -> {
+        events.forEach(event -> refusalsOf(caller).countAfterIntent(event, clock.instant()));
+        pending.end(events.stream().map(event -> entry(event, "")).toList());
       };
     } catch (IOException e) {
-      throw notDone(e);
+      throw auditFailure(e);
     }
   }
 
   @Override
-  public void count(AuditEvent event) {
+  public void count(RequestAuditEvent event) {
     refusalsOf(event.caller()).countAfterIntent(event, clock.instant());
   }
 
-  private StorageException notDone(IOException e) {
+  private StorageException auditFailure(IOException e) {
     var message = "nothing was done: " + e.getMessage();
     return audit.reserve().shortage().isPresent()
         ? new StorageException.OutOfSpace(message)
@@ -115,8 +115,8 @@ final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public void saw(AuditEvent event) throws IOException {
-    if (event.outcome() == AuditEvent.Outcome.DONE) {
+  public void record(RequestAuditEvent event) throws IOException {
+    if (event.outcome() == RequestAuditEvent.Outcome.DONE) {
       audit.append(entry(event, ""));
       return;
     }
@@ -134,35 +134,35 @@ final class AuditLogWriter implements Auditor {
             omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
   }
 
-  private RefusalRateLimit refusalsOf(CallerIdentity caller) {
-    return refusals.computeIfAbsent(CallRequester.actor(caller), _ -> new RefusalRateLimit());
+  private FailedRequestRateLimiter refusalsOf(CallerIdentity caller) {
+    return refusals.computeIfAbsent(HttpRequester.actor(caller), _ -> new FailedRequestRateLimiter());
   }
 
-  private static AuditEntry entry(AuditEvent event, String remark) {
+  private static AuditEntry entry(RequestAuditEvent event, String remark) {
     return AuditEntry.of(
-            CallRequester.actor(event.caller()),
+            HttpRequester.actor(event.caller()),
             event.caller().from(),
             event.verb(),
             result(event.outcome()),
-            cut(event.problem(), LONGEST_PROBLEM) + remark)
+            truncate(event.problem(), MAX_MESSAGE_LENGTH) + remark)
         .withTargets(bounded(List.of(event.object(), event.uuid())), "")
-        .withCommands(List.of(), event.took(), Optional.empty())
+        .withCommands(List.of(), event.duration(), Optional.empty())
         .withChanges(withoutText(event.before()), withoutText(event.after()));
   }
 
   private static List<String> bounded(List<String> targets) {
     return targets.stream()
         .filter(target -> !target.isEmpty())
-        .map(target -> cut(target, LONGEST_TARGET))
+        .map(target -> truncate(target, MAX_TARGET_LENGTH))
         .toList();
   }
 
   /// Truncates at a space, because a partial secret would not be masked.
-  private static String cut(String text, int longest) {
-    if (text.length() <= longest) {
+  private static String truncate(String text, int maxLength) {
+    if (text.length() <= maxLength) {
       return text;
     }
-    return text.substring(0, text.lastIndexOf(' ', longest) + 1) + "…";
+    return text.substring(0, text.lastIndexOf(' ', maxLength) + 1) + "…";
   }
 
   private static SortedMap<String, String> withoutText(Map<String, String> fields) {
@@ -171,7 +171,7 @@ final class AuditLogWriter implements Auditor {
     return sorted;
   }
 
-  private static AuditResult result(AuditEvent.Outcome outcome) {
+  private static AuditResult result(RequestAuditEvent.Outcome outcome) {
     return switch (outcome) {
       case DONE -> AuditResult.DONE;
       case REFUSED -> AuditResult.REFUSED;

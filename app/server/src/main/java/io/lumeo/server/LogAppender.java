@@ -6,7 +6,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import io.lumeo.server.cluster.NodeLog;
 import java.io.IOException;
 
-/// Logback's console appender, except that while there is a [LogFile] everything goes there and
+/// Logback's console appender, except that while there is a [ServerLogFile] everything goes there and
 /// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
 /// names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
@@ -24,7 +24,7 @@ public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   }
 
   private boolean toFile(ILoggingEvent record) {
-    var file = LogFile.current();
+    var file = ServerLogFile.current();
     try {
       if (file.isPresent()) {
         file.get().write(getEncoder().encode(record));

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
     })
 final class LoginCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "DIR",
@@ -38,14 +38,14 @@ final class LoginCommand implements Callable<Integer> {
               + " the configured one).")
   private @Nullable Path directory;
 
-  LoginCommand(ProcessEnvironment environment, Console console) {
+  LoginCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
   }
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var dir = directory == null ? usualDirectory() : directory;
+    var dir = directory == null ? defaultDirectory() : directory;
     var server =
         PoolServerClient.find(dir)
             .orElseThrow(() ->
@@ -65,7 +65,7 @@ final class LoginCommand implements Callable<Integer> {
   }
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
-  private Path usualDirectory() throws IOException {
+  private Path defaultDirectory() throws IOException {
     var pool = PoolDirectories.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {

@@ -1,9 +1,9 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.process.HeapTrimmer;
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.pools.PoolFormat;
+import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.ServerSettings.ServedPool;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
     })
 final class ServeCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
   private final StopSignal stop;
 
   @Option(
@@ -42,7 +42,7 @@ final class ServeCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  ServeCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+  ServeCommand(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     this.environment = environment;
     this.console = console;
     this.stop = stop;
@@ -52,30 +52,30 @@ final class ServeCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var file = ConfigurationFile.of(configuration, environment);
     var read = file.read();
-    Operations.Opening operations =
-        pool -> Optional.of(Operations.open(file.path(), read, environment, pool).openToOthers());
+    ManagementRuntime.Factory operations =
+        pool -> Optional.of(ManagementRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
     try (var server = start(read.server(), read.state(), operations);
-        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
+        var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       server.warnings().forEach(console::warn);
-      say("the console and the API: " + address(server, read.server()));
+      print("the console and the API: " + address(server, read.server()));
       server
-          .firstLink()
+          .initialLoginLink()
           .ifPresent(link ->
-              say(
+              print(
                   "log in once, within ten minutes: %s%s"
                       .formatted(address(server, read.server()), link)));
-      server.nbdSocket().ifPresent(socket -> say("volumes over NBD: " + socket));
-      server.nbdAddress().ifPresent(address -> say("volumes over NBD: " + text(address)));
-      server.begin();
+      server.nbdSocket().ifPresent(socket -> print("volumes over NBD: " + socket));
+      server.nbdAddress().ifPresent(address -> print("volumes over NBD: " + text(address)));
+      server.startManagement();
       stop.await();
-      say("stopping: finishing requests in flight");
+      print("stopping: finishing requests in flight");
     }
-    say("stopped");
+    print("stopped");
     return ExitCode.OK.code();
   }
 
-  private static Server start(ServerSettings settings, Path state, Operations.Opening operations)
+  private static LumeoServer start(ServerSettings settings, Path state, ManagementRuntime.Factory operations)
       throws IOException {
     // Local commands use a separate loopback listener without TLS.
     var rest =
@@ -83,8 +83,8 @@ final class ServeCommand implements Callable<Integer> {
             ? ServerOptions.address("127.0.0.1:0")
             : address(settings.listen());
     return settings.pool().isPresent()
-        ? Server.start(options(settings.pool().get(), rest), operations)
-        : Server.start(state, rest, operations);
+        ? LumeoServer.start(options(settings.pool().get(), rest), operations)
+        : LumeoServer.start(state, rest, operations);
   }
 
   private static ServerOptions options(ServedPool pool, InetSocketAddress rest) throws IOException {
@@ -92,7 +92,7 @@ final class ServeCommand implements Callable<Integer> {
     return new ServerOptions(
         pool.directory(),
         PoolFiles.in(pool.directory()),
-        new PoolFormat(),
+        new PoolFormatOptions(),
         ServerOptions.FIRST_VOLUME,
         ServerOptions.FIRST_VOLUME_BYTES,
         switch (pool.nbd()) {
@@ -105,9 +105,9 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   /// The console's URL. A wildcard address is replaced by the first configured name.
-  private static String address(Server server, ServerSettings settings) {
+  private static String address(LumeoServer server, ServerSettings settings) {
     return server
-        .openAddress()
+        .remoteAddress()
         .map(open ->
             open.getAddress().isAnyLocalAddress() && !settings.names().isEmpty()
                 ? "https://%s:%d".formatted(settings.names().getFirst(), open.getPort())
@@ -123,7 +123,7 @@ final class ServeCommand implements Callable<Integer> {
     return SocketAddressFormatter.format(address);
   }
 
-  private void say(String line) {
+  private void print(String line) {
     console.out().println(line);
     console.out().flush();
   }

@@ -43,13 +43,13 @@ public final class ServedPool implements Closeable {
   private final ServerOptions options;
   private final ThinVolumeManager volumes;
   private final boolean isNew;
-  private final PoolExports exports;
+  private final PoolNbdExports exports;
   private final PoolHandle service;
   private final NbdServer nbd;
   private final Optional<InetSocketAddress> nbdAddress;
 
   /// Frees the blocks of deleted volumes in the background: terabytes take minutes.
-  private final ExecutorService leftovers = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService reclaimer = Executors.newVirtualThreadPerTaskExecutor();
 
   private volatile boolean closing;
 
@@ -59,7 +59,7 @@ public final class ServedPool implements Closeable {
     this.volumes = volumes;
     this.isNew = isNew;
     volumes.addListener(ServedPool::log);
-    this.exports = new PoolExports(volumes);
+    this.exports = new PoolNbdExports(volumes);
     this.service = new PoolHandle(volumes, new NbdClients());
     this.nbd = startNbd();
     this.nbdAddress =
@@ -68,7 +68,7 @@ public final class ServedPool implements Closeable {
             .map(InetSocketAddress.class::cast)
             .findFirst();
     if (volumes.status().mode() == PoolMode.WRITE) {
-      leftovers.execute(() -> volumes.reclaim((_, _) -> !closing));
+      reclaimer.execute(() -> volumes.reclaim((_, _) -> !closing));
     }
   }
 
@@ -77,15 +77,15 @@ public final class ServedPool implements Closeable {
   /// @throws StorageException.Busy if the pool is open elsewhere or a port is taken
   static ServedPool open(ServerOptions options) throws IOException {
     options.check();
-    var first = new FirstStart(options);
-    var isNew = first.isDue();
+    var first = new PoolBootstrapper(options);
+    var isNew = first.isNeeded();
     if (isNew) {
-      PortCheck.require(options);
+      ListenAddressCheck.require(options);
     }
-    var volumes = isNew ? first.make() : openThere(options);
+    var volumes = isNew ? first.create() : openExisting(options);
     try {
       if (!isNew) {
-        PortCheck.require(options); // after opening, because a busy pool is the more useful error
+        ListenAddressCheck.require(options); // after opening, because a busy pool is the more useful error
       }
       try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
         directory
@@ -93,12 +93,12 @@ public final class ServedPool implements Closeable {
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
-      Server.close(volumes, e);
+      LumeoServer.close(volumes, e);
       throw e;
     }
   }
 
-  private static ThinVolumeManager openThere(ServerOptions options) throws IOException {
+  private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
     var first = RunningServer.find(options.directory());
     if (first.isPresent()) {
       throw new StorageException.Busy(
@@ -169,7 +169,7 @@ public final class ServedPool implements Closeable {
       var clients = clients();
       var io = io();
       return volumes.list().stream()
-          .filter(volume -> PoolExports.isListed(volume) || clients.containsKey(volume.id()))
+          .filter(volume -> PoolNbdExports.isListed(volume) || clients.containsKey(volume.id()))
           .map(volume ->
               view(
                   volume,
@@ -180,9 +180,9 @@ public final class ServedPool implements Closeable {
 
     @Override
     public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
-      var made = exports.undisturbed(volume, id -> clients().getOrDefault(id, List.of()), change);
+      var result = exports.withExclusiveAccess(volume, id -> clients().getOrDefault(id, List.of()), change);
       forgetIfGone(volume.name());
-      return made;
+      return result;
     }
   }
 
@@ -200,7 +200,7 @@ public final class ServedPool implements Closeable {
     return nbd.clients().stream()
         .collect(
             Collectors.groupingBy(
-                client -> ((PoolExports.VolumeExport) client.export()).id(),
+                client -> ((PoolNbdExports.VolumeExport) client.export()).id(),
                 Collectors.mapping(NbdServer.ConnectedClient::address, Collectors.toList())));
   }
 
@@ -279,7 +279,7 @@ public final class ServedPool implements Closeable {
   }
 
   /// Stops writes from waiting for space, which would block the shutdown.
-  void refuseWaiting() {
+  void failWaitingWrites() {
     volumes.failWaitingWrites();
   }
 
@@ -288,7 +288,7 @@ public final class ServedPool implements Closeable {
   public void close() throws IOException {
     closing = true;
     try (volumes;
-        leftovers) {
+        reclaimer) {
       nbd.close();
     }
   }

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.pools.PoolFormat;
+import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.thin.volume.PoolFiles;
@@ -25,7 +25,7 @@ import java.nio.file.Path;
 public record ServerOptions(
     Path directory,
     PoolFiles files,
-    PoolFormat format,
+    PoolFormatOptions format,
     String firstVolume,
     long firstVolumeBytes,
     NbdListeners nbd,
@@ -43,7 +43,7 @@ public record ServerOptions(
   public ServerOptions(
       Path directory,
       PoolFiles files,
-      PoolFormat format,
+      PoolFormatOptions format,
       String firstVolume,
       long firstVolumeBytes,
       NbdListeners nbd,
@@ -57,7 +57,7 @@ public record ServerOptions(
     return new ServerOptions(
         directory,
         PoolFiles.in(directory),
-        new PoolFormat(),
+        new PoolFormatOptions(),
         FIRST_VOLUME,
         FIRST_VOLUME_BYTES,
         new NbdListeners(directory.resolve(RunningServer.SOCKET), free),

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.Size;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.thin.volume.PoolFiles;
@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 
 /// The start-up output of `lumeo up`: the pool, its addresses, and commands to try.
 final class StartupBanner {
-  private final Server server;
+  private final LumeoServer server;
   private final Path directory;
   private final String lumeo;
 
   /// @param directory as the user wrote it
   /// @param lumeo how the user calls the command
-  StartupBanner(Server server, Path directory, String lumeo) {
+  StartupBanner(LumeoServer server, Path directory, String lumeo) {
     this.server = server;
     this.directory = directory;
     this.lumeo = lumeo;
@@ -29,7 +29,7 @@ final class StartupBanner {
     var pool = server.volumes().pool();
     var volume =
         server.volumes().list().stream()
-            .filter(PoolExports::isListed)
+            .filter(PoolNbdExports::isListed)
             .map(ThinVolume::name)
             .findFirst();
     return pool(pool)
@@ -37,29 +37,29 @@ final class StartupBanner {
         + nbd(volume.orElse("NAME"))
         + "REST   http://%s/api/v1/  (token: %s)\n".formatted(rest(), token())
         + console()
-        + shortage(pool)
-        + openToAll()
-        + (volume.isPresent() ? tryNext(volume.get()) : makeOne())
+        + lowSpaceWarning(pool)
+        + tcpWarning()
+        + (volume.isPresent() ? tryNext(volume.get()) : noVolumeHint())
         + "\nCtrl-C stops it.";
   }
 
   private String pool(ThinPoolView pool) {
-    var size = Size.human(pool.dataSizeBytes());
-    var made =
-        server.madePool()
+    var size = ByteSize.format(pool.dataSizeBytes());
+    var summary =
+        server.createdPool()
             ? "Created a pool of %s (sparse) with %s blocks in %s.\n"
-                .formatted(size, Size.human(pool.dataBlockSizeBytes()), place())
+                .formatted(size, ByteSize.format(pool.dataBlockSizeBytes()), location())
             : "Opened the pool in %s: %s of %s used, %d volumes, %d snapshots.\n"
                 .formatted(
-                    place(),
-                    Size.human(pool.dataUsedBytes()),
+                    location(),
+                    ByteSize.format(pool.dataUsedBytes()),
                     size,
                     pool.volumeCount(),
                     pool.snapshotCount());
-    return pool.readOnly() ? made + "It is served read-only, without policies or monitoring.\n" : made;
+    return pool.readOnly() ? summary + "It is served read-only, without policies or monitoring.\n" : summary;
   }
 
-  private String place() {
+  private String location() {
     var files = server.files();
     return files.equals(PoolFiles.in(directory))
         ? directory.toString()
@@ -79,23 +79,23 @@ final class StartupBanner {
   /// The first user has no password yet.
   private String console() {
     return server
-        .firstLink()
+        .initialLoginLink()
         .map(link ->
             "WEB    http://%s%s  (one-time login link, valid for ten minutes)\n".formatted(rest(), link))
         .orElse("");
   }
 
   /// A note for nearly full disks: a new pool is a sparse file.
-  private String shortage(ThinPoolView pool) {
+  private String lowSpaceWarning(ThinPoolView pool) {
     long free = server.files().data().toFile().getUsableSpace();
-    return server.madePool() && free < pool.dataSizeBytes()
+    return server.createdPool() && free < pool.dataSizeBytes()
         ? "\nThe disk has only %s free. Writes fail when it is full, even if the pool is not.\n"
-            .formatted(Size.human(free))
+            .formatted(ByteSize.format(free))
         : "";
   }
 
   /// A note for shared machines.
-  private String openToAll() {
+  private String tcpWarning() {
     return server
         .nbdAddress()
         .map(address ->
@@ -125,7 +125,7 @@ final class StartupBanner {
     return "\nTry next, in another terminal:\n  " + String.join("\n  ", lines) + "\n";
   }
 
-  private String makeOne() {
+  private String noVolumeHint() {
     return """
 
     There is no volume yet; in another terminal:

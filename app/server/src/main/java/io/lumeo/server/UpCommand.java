@@ -2,12 +2,12 @@ package io.lumeo.server;
 
 import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.TwoFiles;
-import io.lumeo.cli.pools.PoolFormat;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.PoolFileOptions;
+import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.local.PoolDirectories;
@@ -29,13 +29,13 @@ final class UpCommand implements Callable<Integer> {
   private static final Path UNNAMED = Path.of("");
 
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
   private final StopSignal stop;
 
   @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
   private Path directory = UNNAMED;
 
-  @Mixin private TwoFiles twoFiles = new TwoFiles();
+  @Mixin private PoolFileOptions fileOptions = new PoolFileOptions();
 
   @Option(
       names = "--nbd",
@@ -75,19 +75,19 @@ final class UpCommand implements Callable<Integer> {
       paramLabel = "SIZE",
       description = "Size of that volume (default: 10G).",
       defaultValue = "10G")
-  private Size firstVolumeSize = new Size(ServerOptions.FIRST_VOLUME_BYTES);
+  private ByteSize firstVolumeSize = new ByteSize(ServerOptions.FIRST_VOLUME_BYTES);
 
   @Option(
       names = {"-v", "--verbose"},
       description =
           "Log everything on standard error (default: to DIR/"
-              + LogFile.NAME
+              + ServerLogFile.NAME
               + ", and only warnings here).")
   private boolean verbose;
 
-  @Mixin private PoolFormat format = new PoolFormat();
+  @Mixin private PoolFormatOptions format = new PoolFormatOptions();
 
-  UpCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+  UpCommand(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     this.environment = environment;
     this.console = console;
     this.stop = stop;
@@ -99,9 +99,9 @@ final class UpCommand implements Callable<Integer> {
       directory = PoolDirectories.defaultDirectory(environment.variables());
     }
     PoolDirectories.rejectCluster(directory);
-    try (var log = verbose ? null : LogFile.begin(directory);
-        var server = Server.start(options(), this::openOperations);
-        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
+    try (var log = verbose ? null : ServerLogFile.begin(directory);
+        var server = LumeoServer.start(options(), this::openOperations);
+        var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       if (log != null) {
         open(log);
@@ -109,16 +109,16 @@ final class UpCommand implements Callable<Integer> {
       server.warnings().forEach(console::warn);
       console.out().println(new StartupBanner(server, directory, console.command()).text());
       console.out().flush();
-      server.begin();
+      server.startManagement();
       stop.await();
-      say("stopping: finishing requests in flight");
+      print("stopping: finishing requests in flight");
     }
-    say("stopped: the pool is committed and closed");
+    print("stopped: the pool is committed and closed");
     return ExitCode.OK.code();
   }
 
   /// The pool is served whether the log has a file or not.
-  private void open(LogFile log) throws IOException {
+  private void open(ServerLogFile log) throws IOException {
     try {
       log.open();
     } catch (IOException e) {
@@ -131,7 +131,7 @@ final class UpCommand implements Callable<Integer> {
   private ServerOptions options() throws IOException {
     return new ServerOptions(
         directory,
-        twoFiles.paths().isSpecified() ? twoFiles.paths().files() : PoolFiles.in(directory),
+        fileOptions.paths().isSpecified() ? fileOptions.paths().files() : PoolFiles.in(directory),
         format,
         firstVolume,
         firstVolumeSize.bytes(),
@@ -140,17 +140,17 @@ final class UpCommand implements Callable<Integer> {
   }
 
   /// The pool is served with or without an agent.
-  private Optional<Operations> openOperations(Optional<ServedPool> pool) throws IOException {
+  private Optional<ManagementRuntime> openOperations(Optional<ServedPool> pool) throws IOException {
     if (format.isReadOnly()) {
       return Optional.empty();
     }
-    var own = new OwnConfiguration(directory);
+    var own = new PoolDirectoryConfig(directory);
     try {
-      return Optional.of(Operations.open(own.file(), own.read(), environment, pool));
+      return Optional.of(ManagementRuntime.open(own.file(), own.read(), environment, pool));
     } catch (StorageException.OutOfSpace full) {
       throw full;
     } catch (IOException e) {
-      if (FullDisk.isCauseOf(e)) {
+      if (DiskFullAuditor.isCauseOf(e)) {
         throw new StorageException.OutOfSpace(
             "cannot write %s: its disk is full".formatted(own.file()));
       }
@@ -159,7 +159,7 @@ final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private void say(String line) {
+  private void print(String line) {
     console.out().println(line);
     console.out().flush();
   }

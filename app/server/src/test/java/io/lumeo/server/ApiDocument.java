@@ -99,7 +99,7 @@ final class ApiDocument {
   }
 
   /// What of an answer is not as it is described.
-  List<String> flaws(Operation operation, SmallServer.Reply reply) {
+  List<String> flaws(Operation operation, ServerFixture.Reply reply) {
     var responses = operation.described().path("responses");
     var status = Integer.toString(reply.status());
     return flaws(

@@ -42,7 +42,7 @@ class ClusterApiTest {
   private final SkippingTime time = new SkippingTime(Instant.now());
 
   private ClusterFixture cluster;
-  private Server server;
+  private LumeoServer server;
   private ApiClient api;
   private ApiDocument document;
 
@@ -62,10 +62,10 @@ class ClusterApiTest {
             new Random(42));
     var pool = Files.createDirectory(directory.resolve("pool"));
     server =
-        Server.start(
+        LumeoServer.start(
             ServerOptions.onFreePorts(pool),
-            served -> Optional.of(Operations.open(file, configuration, environment, served)));
-    server.begin();
+            served -> Optional.of(ManagementRuntime.open(file, configuration, environment, served)));
+    server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     document = new ApiDocument(api.send("GET", "/openapi.json", "").body());
     await().until(() -> "ok".equals(api.ask("GET", SYSTEM, "").get("state")));
@@ -93,7 +93,7 @@ class ClusterApiTest {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(operation.status());
     assertThat(
             document.flaws(
-                operation, new SmallServer.Reply(response.statusCode(), type, "", response.body())))
+                operation, new ServerFixture.Reply(response.statusCode(), type, "", response.body())))
         .isEmpty();
     return response.body().replaceAll("\\s", "");
   }
@@ -277,14 +277,14 @@ class ClusterApiTest {
   void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path directory) throws Exception {
     var node = cluster.nodes().layout().node("datanode-1");
     var role = (NodeConfiguration.DatanodeConfig) node.role();
-    var sound = role.disks().getFirst();
+    var clean = role.disks().getFirst();
     var noDirectory = Files.createFile(directory.resolve("file")).resolve("disk");
-    var broken = JsonRecordMapper.with(sound, Map.of("name", "disk-2", "directory", noDirectory));
+    var broken = JsonRecordMapper.with(clean, Map.of("name", "disk-2", "directory", noDirectory));
 
     cluster.nodes().stop(node.id());
     cluster
         .nodes()
-        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(sound, broken))));
+        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(clean, broken))));
 
     eventually(() ->
         api.list("/alerts?state=firing").stream()

@@ -75,7 +75,7 @@ class ClusterCommandsTest {
         LumeoInProcess.run(
             "cluster nodes -o json --credentials DIR", cluster.nodes().credentials());
 
-    assertThat((List<?>) Json.at(SmallServer.tree(json.output()), "items")).hasSize(8);
+    assertThat((List<?>) Json.at(ServerFixture.tree(json.output()), "items")).hasSize(8);
     assertThat(cluster.lumeo("cluster scan")).contains("of 128 GiB allocated");
   }
 

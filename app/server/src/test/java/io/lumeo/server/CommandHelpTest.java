@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.cli.UsageLayout;
@@ -37,15 +37,15 @@ class CommandHelpTest {
       assertThat(examples).as(command.getCommandSpec().qualifiedName()).isNotEmpty();
       assertThat(command.getUsageMessage()).endsWith(examples.getLast() + "\n");
       for (var example : examples) {
-        var arguments = Lumeo.words(example.substring("lumeo ".length()).split(" "));
+        var arguments = LumeoCommand.expandArguments(example.substring("lumeo ".length()).split(" "));
         assertThatCode(() -> commandLine(arguments).parseArgs(arguments)).as(example).doesNotThrowAnyException();
       }
     }
   }
 
   private static CommandLine commandLine(String... arguments) {
-    var console = Console.system();
-    return Lumeo.commandLine(console, Main.entries(ProcessEnvironment.real(), console, new Shutdown()), arguments);
+    var console = CliConsole.system();
+    return LumeoCommand.commandLine(console, Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()), arguments);
   }
 
   private static Stream<CommandLine> withSubcommands(CommandLine command) {

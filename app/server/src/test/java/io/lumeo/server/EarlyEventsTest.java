@@ -18,14 +18,14 @@ class EarlyEventsTest {
 
   @Test
   void whatChangesBeforeTheAgentLooksIsToldAsWell() throws Exception {
-    var own = new OwnConfiguration(directory);
+    var own = new PoolDirectoryConfig(directory);
     own.read();
     try (var server =
-        Server.start(
+        LumeoServer.start(
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
+                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
       var events =
           URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))
               .toURL()
@@ -41,7 +41,7 @@ class EarlyEventsTest {
           api.ask(
               "POST", "/systems/local/volumes", "{\"name\": \"early\", \"sizeBytes\": 1048576}");
         }
-        server.begin();
+        server.startManagement();
         var isTold =
             lines
                 .lines() // they end with the server only: the search stops at the first that fits

@@ -9,7 +9,7 @@ import io.lumeo.audit.SecretRedactor;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.UserRole;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.rest.AuditEvent;
+import io.lumeo.rest.RequestAuditEvent;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.rig.SmallDisk;
@@ -43,19 +43,19 @@ class FullStateDiskIT {
 
   @TempDir Path directory;
 
-  private Server start() throws IOException {
-    var own = new OwnConfiguration(directory);
+  private LumeoServer start() throws IOException {
+    var own = new PoolDirectoryConfig(directory);
     var server =
-        Server.start(
+        LumeoServer.start(
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
-    server.begin();
+                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
+    server.startManagement();
     return server;
   }
 
-  private ApiClient client(Server server) throws IOException {
+  private ApiClient client(LumeoServer server) throws IOException {
     return new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), directory);
   }
 
@@ -158,7 +158,7 @@ class FullStateDiskIT {
     }
   }
 
-  private static int ask(Server server, String method, String path, Object token) throws Exception {
+  private static int ask(LumeoServer server, String method, String path, Object token) throws Exception {
     var uri =
         URI.create("http://127.0.0.1:%d/api/v1%s".formatted(server.restAddress().getPort(), path));
     try (var client = HttpClient.newHttpClient()) {
@@ -255,21 +255,21 @@ class FullStateDiskIT {
       var witness = new AuditLogWriter(audit, now::get);
       var viewer = new CallerIdentity("eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");
       var refusal =
-          new AuditEvent(
+          new RequestAuditEvent(
               viewer,
               "volume.delete",
               "x".repeat(9000),
               "",
               Map.of(),
               Map.of(),
-              AuditEvent.Outcome.REFUSED,
+              RequestAuditEvent.Outcome.REFUSED,
               "no",
               Duration.ZERO);
       for (var i = 0; i < 1000; i++) {
-        witness.saw(refusal);
+        witness.record(refusal);
       }
       now.set(Instant.EPOCH.plusSeconds(60));
-      witness.saw(refusal);
+      witness.record(refusal);
 
       assertThat(Files.readAllLines(place.file()))
           .hasSize(101)
@@ -281,7 +281,7 @@ class FullStateDiskIT {
       var operator = new CallerIdentity("ci", UserRole.OPERATOR, CallerIdentity.AuthMethod.TOKEN, "127.0.0.1");
       var owner = new CallerIdentity("owner", UserRole.ADMINISTRATOR, CallerIdentity.AuthMethod.OWNER, "127.0.0.1");
       for (var caller : List.of(operator, owner)) {
-        witness.begin(caller, "volume.delete", List.of()).saw(Collections.nCopies(100, refusal));
+        witness.begin(caller, "volume.delete", List.of()).record(Collections.nCopies(100, refusal));
       }
       assertThatThrownBy(() -> witness.admit(operator, "volume.delete"))
           .hasMessage("too many changes of ci have failed; try again in a minute");

@@ -38,7 +38,7 @@ class HostChangesApiTest {
   @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost().withBlankDevice("/dev/sdc");
-  private Server server;
+  private LumeoServer server;
   private ApiClient api;
 
   @BeforeEach
@@ -62,10 +62,10 @@ class HostChangesApiTest {
             .formatted(directory));
     var configuration = new ConfigurationFile(file).read();
     server =
-        Server.start(
+        LumeoServer.start(
             ServerOptions.onFreePorts(pool),
-            served -> Optional.of(Operations.open(file, configuration, surroundings(), served)));
-    server.begin();
+            served -> Optional.of(ManagementRuntime.open(file, configuration, surroundings(), served)));
+    server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()
         .forever() // which the class's time limit ends

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -39,7 +39,7 @@ import picocli.CommandLine;
 /// Every file of a pool's directory as a link and as a stranger's, before the commands that use it.
 /// A new file fails the first test until it has its line here. Needs root.
 class HostileDirectoryIT {
-  private static final int STRANGER = 54321;
+  private static final int OTHER_USER = 54321;
   private static final FileTime LONG_AGO = FileTime.fromMillis(0);
 
   private static final String UP = "up DIR --rest 0 --data-size 8M --meta-size 1M";
@@ -100,12 +100,12 @@ class HostileDirectoryIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void neitherALinkNorAStrangersFileIsRead(boolean link) throws IOException {
+  void neitherALinkNorAnotherUsersFileIsRead(boolean link) throws IOException {
     ok(UP);
     for (var file : READ.entrySet()) {
       assertRefused(file.getKey(), link, file.getValue());
     }
-    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+    try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
       assertRefused("token", link, List.of(LIST, CHANGE, MOUNT));
     }
     ok(CHECK);
@@ -138,14 +138,14 @@ class HostileDirectoryIT {
     assertThat(ok(LIST)).contains("vol0");
     var before = ok(LIST);
     assertThat(run(CHANGE).output())
-        .startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
+        .startsWith("lumeo: %s belongs to user %d".formatted(pool, OTHER_USER));
     assertThat(ok(LIST)).as("what cannot be recorded is not done").isEqualTo(before);
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
     var dump = Files.writeString(scratch.resolve("dump.xml"), ok(DUMP));
     assertThat(run("pool restore %s --yes --dir DIR".formatted(dump)).output())
-        .startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
+        .startsWith("lumeo: %s belongs to user %d".formatted(pool, OTHER_USER));
     var up = run(UP);
-    assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
+    assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, OTHER_USER));
     assertThat(up.exitCode()).isEqualTo(8);
     try (var volumes = DirectoryPoolSystem.files(pool).connect()) {
       assertThatThrownBy(() -> volumes.volumes().open("window"))
@@ -158,9 +158,9 @@ class HostileDirectoryIT {
   void rootChangesAnotherUsersPoolOnlyWhileItIsServed() throws Exception {
     ok(UP);
     var record = Files.readString(pool.resolve("state/audit.jsonl"));
-    var options = CommandLine.populateCommand(new SystemOptions(), "--dir", pool.toString());
+    var options = CommandLine.populateCommand(new StorageSystemOptions(), "--dir", pool.toString());
     StorageSystem system;
-    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+    try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
       Files.writeString(pool.resolve("lumeo.yaml"), "not read: [");
       giveAway();
       ok("volume create data 1M --dir DIR");
@@ -181,12 +181,12 @@ class HostileDirectoryIT {
   /// The directory is the stranger's, and the socket that it names is served by root.
   @Test
   void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
-    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+    try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
       giveAway();
       Files.setAttribute(pool.resolve("token"), "unix:uid", 0); // as if swapped after it was read
-      var named = "lumeo: the pool in %s belongs to user %d".formatted(pool, STRANGER);
+      var named = "lumeo: the pool in %s belongs to user %d".formatted(pool, OTHER_USER);
 
-      assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + STRANGER);
+      assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + OTHER_USER);
       assertThat(run(MOUNT.replace("--dry-run ", "")).output())
           .startsWith(named)
           .endsWith("use --yes to proceed\n");
@@ -219,7 +219,7 @@ class HostileDirectoryIT {
             real.random());
     var out = new PrintWriter(Writer.nullWriter());
     var console =
-        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+        new CliConsole(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
 
     new OfflinePoolAuditor(racing, console::warn).begin(pool, "pool.repair").end(null, null);
 
@@ -238,14 +238,14 @@ class HostileDirectoryIT {
     if (link) {
       Files.createSymbolicLink(file, target);
     } else {
-      Files.setAttribute(file, "unix:uid", STRANGER);
+      Files.setAttribute(file, "unix:uid", OTHER_USER);
     }
     Files.setLastModifiedTime(target, LONG_AGO);
 
     for (var command : commands) {
       assertThat(run(command).output())
           .as(command)
-          .contains(file + (link ? " is a link" : " belongs to user " + STRANGER));
+          .contains(file + (link ? " is a link" : " belongs to user " + OTHER_USER));
     }
     assertThat(Files.getLastModifiedTime(target)).as(name).isEqualTo(LONG_AGO);
 
@@ -262,7 +262,7 @@ class HostileDirectoryIT {
   private void giveAway() throws IOException {
     try (var files = Files.walk(pool)) {
       for (var file : files.toList()) {
-        Files.setAttribute(file, "unix:uid", STRANGER, NOFOLLOW_LINKS);
+        Files.setAttribute(file, "unix:uid", OTHER_USER, NOFOLLOW_LINKS);
       }
     }
   }

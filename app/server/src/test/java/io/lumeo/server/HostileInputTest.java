@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
-import io.lumeo.server.SmallServer.Reply;
+import io.lumeo.server.ServerFixture.Reply;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,16 +82,16 @@ class HostileInputTest {
 
   private final List<String> wrong = new ArrayList<>();
   private int places;
-  private SmallServer server;
+  private ServerFixture server;
   private ApiDocument document;
   private ValidRequests valid;
 
   @BeforeEach
   void serve() throws Exception {
-    server = new SmallServer(directory);
+    server = new ServerFixture(directory);
     document = server.document();
     var migration = server.beginMigration();
-    var names = server.furnish();
+    var names = server.populate();
     names.put("migration", migration);
     valid = new ValidRequests(names);
   }
@@ -128,7 +128,7 @@ class HostileInputTest {
 
   /// The valid body, or the first item if it is a list, with something else in one place.
   private String bodyWith(Operation operation, String field, String value) throws IOException {
-    var body = SmallServer.tree(valid.body(operation));
+    var body = ServerFixture.tree(valid.body(operation));
     var fields = new LinkedHashMap<String, Object>();
     ((Map<?, ?>) (body instanceof List<?> list ? list.getFirst() : body))
         .forEach((name, item) -> fields.put((String) name, item));
@@ -175,7 +175,7 @@ class HostileInputTest {
     assertThat(refused.status()).isEqualTo(404);
     var record = Files.readString(directory.resolve("state/audit.jsonl"));
     assertThat(record).contains("volumes/a\\u000a").doesNotContainPattern("[\\p{Cc}&&[^\n]]");
-    assertThat(record.lines()).allMatch(line -> SmallServer.tree(line) instanceof Map<?, ?>);
+    assertThat(record.lines()).allMatch(line -> ServerFixture.tree(line) instanceof Map<?, ?>);
     assertThat(server.own("POST", "/api/v1/audit/verify", "").field("valid")).isEqualTo("true");
   }
 

@@ -47,7 +47,7 @@ class HostileLogTest {
       new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent record) {
-          lines.add(new String(new LogLine().encode(record), StandardCharsets.UTF_8));
+          lines.add(new String(new JsonLogEncoder().encode(record), StandardCharsets.UTF_8));
         }
       };
 
@@ -92,7 +92,7 @@ class HostileLogTest {
           assertThat(line).doesNotContainPattern("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n]]");
           assertThat(line).hasLineCount(1);
         });
-    var records = lines.stream().map(line -> (Map<?, ?>) SmallServer.tree(line)).toList();
+    var records = lines.stream().map(line -> (Map<?, ?>) ServerFixture.tree(line)).toList();
     var messages = records.stream().map(record -> String.valueOf(record.get("message"))).toList();
     assertThat(messages)
         .anyMatch(

@@ -30,7 +30,7 @@ class KilledRunIT {
   @Test
   void theRunIsBroughtToAnEndAndTheApiShowsIt() throws Exception {
     var pool = Files.createDirectory(scratch.resolve("pool"));
-    var own = new OwnConfiguration(pool);
+    var own = new PoolDirectoryConfig(pool);
     var state = own.read().state();
     // The hook waits for somebody to write to a pipe, the first time that it is run.
     var policy =

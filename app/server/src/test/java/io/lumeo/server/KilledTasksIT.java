@@ -111,7 +111,7 @@ class KilledTasksIT {
   /// @param isLate whether that one goes on, and is done when nobody waits for it any more
   /// @param state how the task ends after all
   /// @param isSo what the host must be like then
-  private record Blow(
+  private record KillPoint(
       String method,
       String path,
       String body,
@@ -120,9 +120,9 @@ class KilledTasksIT {
       String state,
       Predicate<SimulatedHost> isSo) {}
 
-  private static final List<Blow> BLOWS =
+  private static final List<KillPoint> BLOWS =
       List.of(
-          new Blow(
+          new KillPoint(
               "PATCH",
               "/volumes/data",
               "{\"sizeBytes\": %d}".formatted(240 * MIB),
@@ -130,7 +130,7 @@ class KilledTasksIT {
               false,
               "done",
               host -> host.named("data").extents() == 60 && !host.isHalfGrown()),
-          new Blow(
+          new KillPoint(
               "POST",
               "/volumes",
               "{\"name\": \"never\", \"pool\": \"vg/pool\", \"sizeBytes\": %d}".formatted(40 * MIB),
@@ -138,7 +138,7 @@ class KilledTasksIT {
               false,
               "failed",
               host -> host.find("never").isEmpty()),
-          new Blow(
+          new KillPoint(
               "POST",
               "/snapshots",
               "{\"name\": \"home-now\", \"origin\": \"home\"}",
@@ -146,7 +146,7 @@ class KilledTasksIT {
               true,
               "done",
               host -> host.find("home-now").isPresent()),
-          new Blow(
+          new KillPoint(
               "POST",
               "/volumes/home/rollback",
               "{\"snapshot\": \"home-monday\"}",
@@ -154,7 +154,7 @@ class KilledTasksIT {
               false,
               "failed", // else it would overwrite what was written since
               host -> host.find("home-monday").isPresent()),
-          new Blow(
+          new KillPoint(
               "DELETE",
               "/snapshots/home-now",
               "",
@@ -162,7 +162,7 @@ class KilledTasksIT {
               false,
               "done",
               host -> host.find("home-now").isEmpty()),
-          new Blow(
+          new KillPoint(
               "POST",
               "/trash/home-now/restore",
               "",
@@ -170,7 +170,7 @@ class KilledTasksIT {
               true,
               "done",
               host -> host.find("home-now").isPresent()),
-          new Blow(
+          new KillPoint(
               "PATCH",
               "/pools/pool",
               "{\"dataSizeBytes\": %d}".formatted(900 * MIB),
@@ -200,10 +200,10 @@ class KilledTasksIT {
             .formatted(directory));
     var socket = directory.resolve("helper");
     var me = Set.of(System.getProperty("user.name"));
-    try (var _ = RootHelperServer.start(socket, new Mortal(host), me)) {
+    try (var _ = RootHelperServer.start(socket, new DetachedHost(host), me)) {
       serve(LumeoProcess.helped(file, directory.resolve("log"), socket));
       for (var blow : BLOWS) {
-        var left = strike(host, blow);
+        var left = killDuring(host, blow);
         serve(LumeoProcess.helped(file, directory.resolve("log"), socket));
 
         var task = awaitEnd(left);
@@ -221,7 +221,7 @@ class KilledTasksIT {
   }
 
   /// Kills the server while a command runs on the host.
-  private String strike(SimulatedHost host, Blow blow) throws Exception {
+  private String killDuring(SimulatedHost host, KillPoint blow) throws Exception {
     var reached = new CountDownLatch(1);
     var killed = new CountDownLatch(1);
     var changes = new AtomicInteger();
@@ -230,7 +230,7 @@ class KilledTasksIT {
         reached.countDown();
         awaitInAnyCase(killed);
         if (!blow.isLate()) {
-          throw new Mortal.Ended();
+          throw new DetachedHost.Ended();
         }
       }
     });
@@ -255,7 +255,7 @@ class KilledTasksIT {
   }
 
   /// A host on which commands end that nobody waits for.
-  private record Mortal(SimulatedHost simulated) implements CommandRunner {
+  private record DetachedHost(SimulatedHost simulated) implements CommandRunner {
     private static final class Ended extends RuntimeException {
       private static final long serialVersionUID = 1;
     }
@@ -307,7 +307,7 @@ class KilledTasksIT {
   void whatWasBegunInThePoolIsWholeOrNotThere() throws Exception {
     var pool = Files.createDirectory(directory.resolve("pool"));
     tokenDirectory = pool;
-    var own = new OwnConfiguration(pool);
+    var own = new PoolDirectoryConfig(pool);
     own.read();
     Files.writeString(own.file(), Files.readString(own.file()) + POLICY);
     serve(LumeoProcess.up(pool));

@@ -44,7 +44,7 @@ class LargeFileTest {
   private static final int PART_BYTES = 16 << 20;
   private static final int SEGMENTS = 3;
   private static final long SIZE_BYTES = 2 * ClusterFixture.EXTENT + (9 << 20) + 5;
-  private static final Duration PATIENCE = Duration.ofMinutes(20);
+  private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
   @TempDir(factory = TempDirFactory.Standard.class)
   Path directory;
@@ -66,7 +66,7 @@ class LargeFileTest {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
-  void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
+  void itIsResumedCodedRepairedAndOutlivesThreeOfItsDatanodes() throws Exception {
     assertThat(cluster.lumeo("client rule archive/ --erasure-coding 6+3")).doesNotContain("zone");
     // With eight machines in service it stays replicated.
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
@@ -79,9 +79,9 @@ class LargeFileTest {
     assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).as("full, except for less than one span").isBetween(1024 - 32, 1024);
 
     spoilAFragment(segmentAt(file, SIZE_BYTES - 1));
-    var mending = cluster.run("client verify archive/large");
-    assertThat(mending.output()).contains("are inconsistent", "and was repaired");
-    assertThat(mending.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+    var repair = cluster.run("client verify archive/large");
+    assertThat(repair.output()).contains("are inconsistent", "and was repaired");
+    assertThat(repair.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
     awaitCoded(file);
 
     var lost = List.of("datanode-1", "datanode-4", "datanode-7");
@@ -159,9 +159,9 @@ class LargeFileTest {
   private boolean isRefilled(List<String> nodes) throws Exception {
     for (var node : nodes) {
       var address = cluster.nodes().layout().node(node).endpoint();
-      var status = admin.call(address, new DatanodeRequest.InspectReplicas(List.of()), PATIENCE).status();
+      var status = admin.call(address, new DatanodeRequest.InspectReplicas(List.of()), TIMEOUT).status();
       var all = new DatanodeRequest.ListReplicas(status.incarnation(), 0, 0, 100);
-      var replicas = admin.call(address, all, PATIENCE).replicas();
+      var replicas = admin.call(address, all, TIMEOUT).replicas();
       if (replicas.stream().filter(it -> it.state() == ReplicaState.COMPLETE).count() < SEGMENTS) {
         return false;
       }
@@ -178,7 +178,7 @@ class LargeFileTest {
   }
 
   private <R extends Record> R ask(ClusterRequest<R> request) throws IOException {
-    return admin.call(request, Duration.ofMinutes(1), PATIENCE);
+    return admin.call(request, Duration.ofMinutes(1), TIMEOUT);
   }
 
   private Path disk(String node) {
@@ -186,7 +186,7 @@ class LargeFileTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(condition);
+    await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).until(condition);
   }
 
   private static void empty(Path disk) throws IOException {

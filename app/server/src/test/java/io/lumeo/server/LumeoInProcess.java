@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
@@ -25,9 +25,9 @@ final class LumeoInProcess {
     var text = new StringWriter();
     var out = new PrintWriter(text);
     var console =
-        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+        new CliConsole(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
     int exitCode =
-        Lumeo.commandLine(console, Main.entries(around, console, new AtOnce()), words)
+        LumeoCommand.commandLine(console, Main.entries(around, console, new AtOnce()), words)
             .execute(words);
     return new LumeoProcess.Outcome(exitCode, text.toString());
   }

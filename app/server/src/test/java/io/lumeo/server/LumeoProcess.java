@@ -98,8 +98,8 @@ final class LumeoProcess implements AutoCloseable {
   /// The same where the host's LVM is in the hands of a helper.
   static LumeoProcess helped(Path configuration, Path log, Path helper) throws Exception {
     var words = List.of("serve", "--config", configuration.toString());
-    var command = command(HelpedLumeo.class, words);
-    command.environment().put(HelpedLumeo.HELPER, helper.toString());
+    var command = command(MainWithRootHelper.class, words);
+    command.environment().put(MainWithRootHelper.HELPER, helper.toString());
     return serving(command, log);
   }
 

@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
@@ -27,13 +27,13 @@ class ManPagesTest {
   private static Map<String, String> pages() throws IOException {
     var silent = new PrintWriter(Writer.nullWriter());
     var console =
-        new Console(new BufferedReader(Reader.nullReader()), silent, silent, () -> false, "lumeo");
+        new CliConsole(new BufferedReader(Reader.nullReader()), silent, silent, () -> false, "lumeo");
     // As for completion, so that every command is made.
     var pages =
         ManPage.all(
-            Lumeo.commandLine(
+            LumeoCommand.commandLine(
                 console,
-                Main.entries(ProcessEnvironment.real(), console, new Shutdown()),
+                Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()),
                 "completion"));
     pages.put("lumeo.yaml.5", ManPage.configuration(schema()));
     return pages;

@@ -117,8 +117,8 @@ class NodeApiIT {
             """
             200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"erasure_coding":"6+3","erasure_coding_after":"90m","erasure_coding_min_bytes":0}
             """);
-    for (var mistake : List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {
-      assertThat(admin(follower, "PUT", rule + "&" + mistake)).as(mistake).startsWith("400");
+    for (var error : List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {
+      assertThat(admin(follower, "PUT", rule + "&" + error)).as(error).startsWith("400");
     }
     assertThat(admin(follower, "PUT", "/api/v1/rules?replicas=1")).startsWith("400");
     assertThat(admin(follower, "PUT", rule + "&keep_versions=30d")).startsWith("422");
@@ -158,27 +158,27 @@ class NodeApiIT {
 
   @Test
   @Order(3)
-  void aFlippedBitIsFoundByEachKindOfCheckAndMended() throws IOException {
+  void aFlippedBitIsFoundByEachKindOfCheckAndRepaired() throws IOException {
     assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");
 
     var before = flipABit();
     assertThat(verify().exitCode()).as("nothing has read it").isZero();
     assertThat(verify("--checksum").exitCode()).isEqualTo(ExitCode.DAMAGED.code());
-    awaitMended(before);
+    awaitRepaired(before);
 
     before = flipABit();
     assertThat(admin(DATANODE, "POST", "/api/v1/verify/all")).startsWith("200");
     await()
         .until(() -> plain(DATANODE, "GET", "/api/v1/verify/status").contains("\"running\":false"));
     assertThat(plain(DATANODE, "GET", "/api/v1/verify/status")).contains("\"damaged_blocks\":1");
-    awaitMended(before);
+    awaitRepaired(before);
 
     before = flipABit();
     var chunks = chunksOf(DATANODE);
     var repair = "/api/v1/chunks/%s/repair".formatted(Json.at(chunks.getFirst(), "id"));
     assertThat(admin(follower, "POST", repair))
         .contains("\"repairing\":true", "\"damaged_blocks\":1");
-    awaitMended(before);
+    awaitRepaired(before);
     assertThat(admin(follower, "POST", repair)).contains("\"repairing\":false");
   }
 
@@ -397,8 +397,8 @@ class NodeApiIT {
   /// In each block that the store may have given the volume so far.
   ///
   /// @return what the leader had mended before
-  private Mended flipABit() throws IOException {
-    var before = mended();
+  private Repaired flipABit() throws IOException {
+    var before = repaired();
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
     var disk = ((NodeConfiguration.DatanodeConfig) node(DATANODE).role()).disks().getFirst();
     try (var data = new RandomAccessFile(disk.directory().resolve("store.data").toFile(), "rw")) {
@@ -411,22 +411,22 @@ class NodeApiIT {
   }
 
   /// Each leader counts for itself, so the figure means nothing without its term.
-  private record Mended(long term, long replicas) {}
+  private record Repaired(long term, long replicas) {}
 
-  private Mended mended() throws IOException {
+  private Repaired repaired() throws IOException {
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
       var status = client.call(new AdminRequest.GetStatus(false), Timeouts.HANG, Timeouts.HANG);
-      return new Mended(status.masters().term(), status.healing().repairedReplicas());
+      return new Repaired(status.masters().term(), status.healing().repairedReplicas());
     }
   }
 
   /// Waits until the damage that was found is gone, and the leader has counted that.
-  private void awaitMended(Mended before) {
+  private void awaitRepaired(Repaired before) {
     await().until(() -> verify().exitCode() == 0);
     assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");
     await()
         .untilAsserted(() -> {
-          var now = mended();
+          var now = repaired();
           long replicas = now.term() == before.term() ? before.replicas() + 1 : now.replicas();
           assertThat(plain(follower, "GET", "/api/v1/recovery/status"))
               .contains("\"damaged_chunks\":0,\"repaired_replicas\":%d,".formatted(replicas));

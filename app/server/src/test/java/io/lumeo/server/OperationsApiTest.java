@@ -42,12 +42,12 @@ import org.junit.jupiter.api.io.TempDir;
 class OperationsApiTest {
   private final HttpClient client = HttpClient.newHttpClient();
   private Path directory = Path.of("");
-  private Optional<Server> running = Optional.empty();
+  private Optional<LumeoServer> running = Optional.empty();
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
     directory = dir;
-    var own = new OwnConfiguration(dir);
+    var own = new PoolDirectoryConfig(dir);
     own.read();
     Files.writeString(
         own.file(),
@@ -72,13 +72,13 @@ class OperationsApiTest {
                 step: 10%
             """);
     var server =
-        Server.start(
+        LumeoServer.start(
             ServerOptions.onFreePorts(dir),
             pool ->
                 Optional.of(
-                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
+                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
     running = Optional.of(server);
-    server.begin();
+    server.startManagement();
     await().until(() -> field(get("/systems").getFirst(), "state").equals("ok"));
   }
 
@@ -90,7 +90,7 @@ class OperationsApiTest {
     }
   }
 
-  private Server server() {
+  private LumeoServer server() {
     return running.orElseThrow();
   }
 
@@ -419,7 +419,7 @@ class OperationsApiTest {
 
   @Test
   void theOwnerComesInByALinkOnceAndWhatIsDoneIsWrittenDown() throws Exception {
-    var link = server().firstLink().orElseThrow();
+    var link = server().initialLoginLink().orElseThrow();
     var code = link.replace("/?link=", "");
     assertThat(new StartupBanner(server(), directory, "lumeo").text())
         .contains("\nWEB    http://127.0.0.1:");

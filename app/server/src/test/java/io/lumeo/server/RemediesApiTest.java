@@ -10,7 +10,7 @@ class RemediesApiTest {
   @Test
   void aRemedyIsShownThenAppliedOnceByWhoMayChangeItsSystem(@TempDir Path directory)
       throws Exception {
-    try (var server = new SmallServer(directory)) {
+    try (var server = new ServerFixture(directory)) {
       var alert = server.awaitAlert();
       var pool = server.own("GET", "/api/v1/systems/local/pools/" + alert.get("subject"), "");
       assertThat(pool.field("health")).isEqualTo("ok");
@@ -20,7 +20,7 @@ class RemediesApiTest {
           .isEqualTo("warning");
       assertThat(server.own("GET", "/api/v1/overview", "").field("status")).isEqualTo("warning");
 
-      var seen = SmallServer.remedyOf(alert);
+      var seen = ServerFixture.remedyOf(alert);
       var path = "/api/v1/alerts/%s/remedies/%s".formatted(alert.get("id"), seen);
       var narrow = server.token("operator", ", \"scopes\": [\"alerts\"]").field("secret");
       assertThat(server.ask("POST", path, "", "Authorization", "Bearer " + narrow).status())

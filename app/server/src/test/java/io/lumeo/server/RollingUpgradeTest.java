@@ -114,7 +114,7 @@ class RollingUpgradeTest {
             "cluster upgrade --all --dir DIR -- ls /none/{role}/{node}",
             cluster.nodes().directory());
 
-    assertThat(failed.exitCode()).isEqualTo(ExitCode.HALF_DONE.code());
+    assertThat(failed.exitCode()).isEqualTo(ExitCode.PARTIAL.code());
     assertThat(failed.output()).contains("ls /none/datanode/datanode-1 has failed");
   }
 
@@ -152,11 +152,11 @@ class RollingUpgradeTest {
   }
 
   private RollingUpgrade upgrade(
-      RollingUpgrade.NodeRestarter restart, Duration patience, BooleanSupplier stopAsked)
+      RollingUpgrade.NodeRestarter restart, Duration timeout, BooleanSupplier stopAsked)
       throws StorageSystemException {
     return cluster
         .administration()
-        .upgrade(new RollingUpgrade.Settings(restart, patience, _ -> {}, stopAsked));
+        .upgrade(new RollingUpgrade.Settings(restart, timeout, _ -> {}, stopAsked));
   }
 
   private void restart(UpgradeStep step) {

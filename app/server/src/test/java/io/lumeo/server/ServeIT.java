@@ -103,7 +103,7 @@ class ServeIT {
   }
 
   @Test
-  void withAMistakeItDoesNotStart() throws Exception {
+  void withAnErrorItDoesNotStart() throws Exception {
     write("server: {listen: '0.0.0.0:9000'}");
     var outcome = LumeoProcess.run("serve", "--config", file.toString());
     assertThat(outcome.exitCode()).isEqualTo(2);

@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolOptions;
@@ -57,7 +57,7 @@ class UpBadPoolTest {
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
-        new Console(
+        new CliConsole(
             new BufferedReader(Reader.nullReader()),
             new PrintWriter(out),
             new PrintWriter(err),
@@ -66,8 +66,8 @@ class UpBadPoolTest {
     String[] words = {"up", directory.toString(), "--nbd", "unix", "--rest", "0"};
 
     int ended =
-        Lumeo.commandLine(
-                console, Main.entries(ProcessEnvironment.real(), console, new Shutdown()), words)
+        LumeoCommand.commandLine(
+                console, Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()), words)
             .execute(words);
 
     assertThat(err.toString()).startsWith("lumeo: ").contains(message).hasLineCount(1);

@@ -26,7 +26,7 @@ final class ValidRequests {
   /// @param names what stands for `{…}`
   ValidRequests(Map<String, String> names) throws IOException {
     this.names = names;
-    for (var line : Tables.lines("valid-requests.txt")) {
+    for (var line : TestTables.lines("valid-requests.txt")) {
       var words = line.split(" +", 3);
       particulars.put(words[0] + " " + words[1], words[2]);
     }

@@ -41,7 +41,7 @@ class ProblemsAreDataTest {
             "Blame",
             "SmallDisk",
             "ExitCode",
-            "FullDisk",
+            "DiskFullAuditor",
             "NodeSupervisor",
             // The message of an outbox entry is an ID.
             "Alerting");

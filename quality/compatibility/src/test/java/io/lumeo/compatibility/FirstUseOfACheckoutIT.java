@@ -251,7 +251,7 @@ class FirstUseOfACheckoutIT {
         .expectSuccess();
     var jar = only(".jar", "server-");
     try (var content = FileSystems.newFileSystem(jar)) {
-      Files.delete(content.getPath("io/lumeo/server/Training.class"));
+      Files.delete(content.getPath("io/lumeo/server/AotTrainingRun.class"));
     }
   }
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
+import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.HostConnector;
@@ -130,14 +130,14 @@ public final class HostShell {
   /// @param output is given what it prints
   /// @return its exit code
   public int lumeo(String line, StringBuilder output) {
-    var words = Lumeo.words(line.split(" +", -1));
+    var words = LumeoCommand.expandArguments(line.split(" +", -1));
     var out = new StringWriter();
     var writer = new PrintWriter(out);
     var console =
-        new Console(new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
+        new CliConsole(new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
     var around = surroundings();
-    var entries = AllCommands.entries(around, console, StopSignal.NEVER, monitoring);
-    int exitCode = Lumeo.commandLine(console, entries, words).execute(words);
+    var entries = CliCommandRegistry.entries(around, console, StopSignal.NEVER, monitoring);
+    int exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
     writer.flush();
     output.append(out);
     return exitCode;

@@ -11,17 +11,17 @@ import java.util.Optional;
 /// `lumeo serve` in a test's own process, so that its hosts can be the test's. It is in the
 /// server's package since nobody else starts one like this.
 public final class ServedHost implements AutoCloseable {
-  private final Server server;
+  private final LumeoServer server;
 
   /// Serves what a configuration says and looks after its hosts.
   public ServedHost(Path configuration, ProcessEnvironment surroundings) throws IOException {
     var read = new ConfigurationFile(configuration).read();
     server =
-        Server.start(
+        LumeoServer.start(
             read.state(),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            pool -> Optional.of(Operations.open(configuration, read, surroundings, pool)));
-    server.begin();
+            pool -> Optional.of(ManagementRuntime.open(configuration, read, surroundings, pool)));
+    server.startManagement();
   }
 
   /// As `http://127.0.0.1:9000`.

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.Tool;
@@ -36,18 +36,18 @@ public final class WholeCommand {
             real.connections(),
             real.time(),
             real.random());
-    var words = Lumeo.words(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
+    var words = LumeoCommand.expandArguments(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
-        new Console(
+        new CliConsole(
             new BufferedReader(Reader.nullReader()),
             new PrintWriter(out),
             new PrintWriter(err),
             () -> false,
             "lumeo");
     var entries = Main.entries(environment, console, StopSignal.NEVER);
-    int exit = Lumeo.commandLine(console, entries, words).execute(words);
+    int exit = LumeoCommand.commandLine(console, entries, words).execute(words);
     console.out().flush();
     console.err().flush();
     return new Tool.Result(List.of(words), exit, out.toString(), err.toString());

@@ -1,9 +1,9 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Entry;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKeyView;
@@ -39,8 +39,8 @@ public final class AccessKeyCommands {
   }
 
   /// The entry of the group.
-  public static Entry entry(CliSession session) {
-    return new Entry(
+  public static SubcommandDefinition entry(CliSession session) {
+    return new SubcommandDefinition(
         "access-key",
         "Manage a cluster's S3 access keys.",
         () -> new AccessKeyCommands(session));
@@ -118,7 +118,7 @@ public final class AccessKeyCommands {
     printer(options).done("key '%s' revoked".formatted(key.name()), key);
   }
 
-  private Printer printer(ClusterOptions options) {
+  private ResultPrinter printer(ClusterOptions options) {
     return session.printer(options);
   }
 }

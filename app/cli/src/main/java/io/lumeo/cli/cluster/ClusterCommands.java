@@ -1,9 +1,9 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Entry;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Size;
+import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -35,9 +35,9 @@ public final class ClusterCommands {
   }
 
   /// The entry of the group, with its administrative commands.
-  public static List<Entry> entries(CliSession session) {
+  public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
-        new Entry(
+        new SubcommandDefinition(
             "cluster",
             "Run and manage a LumeoFS cluster.",
             () -> new ClusterCommands(session)));
@@ -52,16 +52,16 @@ public final class ClusterCommands {
   }
 
   /// The structured output of `token`.
-  record Token(String token, Role role, long validForSeconds) {}
+  record TokenResult(String token, Role role, long validForSeconds) {}
 
   /// The structured output of `adopt`.
-  record Adopted(String name, String uuid) {}
+  record AdoptResult(String name, String uuid) {}
 
   /// The structured output of `remove`.
-  record Removed(String removed) {}
+  record RemoveResult(String removed) {}
 
   /// The structured output of `revoke`.
-  record Revoked(String revoked, Role role) {}
+  record RevokeResult(String revoked, Role role) {}
 
   @Command(
       name = "status",
@@ -70,7 +70,7 @@ public final class ClusterCommands {
   void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = cluster(options).status();
     var printer = printer(options);
-    printer.document(status, () -> ClusterText.status(status, printer));
+    printer.document(status, () -> ClusterStatusFormatter.status(status, printer));
   }
 
   @Command(name = "nodes", description = "List the masters, datanodes and gateways.")
@@ -79,7 +79,7 @@ public final class ClusterCommands {
     if (status.stale()) {
       session.console().warn(status.healthReason());
     }
-    printer(options).list(status.nodes(), ClusterText.NODES);
+    printer(options).list(status.nodes(), ClusterStatusFormatter.NODES);
   }
 
   @Command(
@@ -93,7 +93,7 @@ public final class ClusterCommands {
           StorageAddress volume)
       throws StorageSystemException, IOException {
     var cluster = new ClusterService(options.cluster(session, false, volume));
-    printer(options).list(cluster.extents(volume.path()), ClusterText.EXTENTS);
+    printer(options).list(cluster.extents(volume.path()), ClusterStatusFormatter.EXTENTS);
   }
 
   @Command(
@@ -127,7 +127,7 @@ public final class ClusterCommands {
         done.extents(),
         () -> {
           if (!done.extents().isEmpty()) {
-            printer.table(done.extents(), ClusterText.EXTENTS);
+            printer.table(done.extents(), ClusterStatusFormatter.EXTENTS);
           }
           printer.line(done.summary());
         });
@@ -149,7 +149,7 @@ public final class ClusterCommands {
       throws StorageSystemException, IOException {
     var cluster = cluster(options);
     var token = cluster.createJoinToken(PeerIdentity.Role.valueOf(role.name()), validFor);
-    printer(options).done(token, new Token(token, role, validFor.toSeconds()));
+    printer(options).done(token, new TokenResult(token, role, validFor.toSeconds()));
   }
 
   @Command(
@@ -208,7 +208,7 @@ public final class ClusterCommands {
               names = "--limit",
               paramLabel = "SIZE",
               description = "Maximum bytes per second to each datanode; 0 for no limit.")
-          @Nullable Size limit)
+          @Nullable ByteSize limit)
       throws StorageSystemException, IOException {
     if (limit == null) {
       changes(options).repair();
@@ -240,7 +240,7 @@ public final class ClusterCommands {
       description = "Recalculate the space usage of all volumes now.")
   void scan(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var space = cluster(options).scan().space();
-    printer(options).done(ClusterText.space(space), space);
+    printer(options).done(ClusterStatusFormatter.space(space), space);
   }
 
   @Command(
@@ -264,17 +264,17 @@ public final class ClusterCommands {
               "the changed settings of %s take effect when %s restarts"
                   .formatted(String.join(", ", disks.changed()), node));
     }
-    var news = new ArrayList<String>();
+    var changes = new ArrayList<String>();
     if (!disks.added().isEmpty()) {
-      news.add("now also uses " + String.join(", ", disks.added()));
+      changes.add("now also uses " + String.join(", ", disks.added()));
     }
     if (!disks.grown().isEmpty()) {
-      news.add("has grown " + String.join(", ", disks.grown()));
+      changes.add("has grown " + String.join(", ", disks.grown()));
     }
-    if (news.isEmpty()) {
-      news.add("has no new disk under 'disks' in its configuration file");
+    if (changes.isEmpty()) {
+      changes.add("has no new disk under 'disks' in its configuration file");
     }
-    printer(options).done(node + " " + String.join(" and ", news), disks);
+    printer(options).done(node + " " + String.join(" and ", changes), disks);
   }
 
   @Command(
@@ -312,7 +312,7 @@ public final class ClusterCommands {
           boolean yes)
       throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes)).remove(node);
-    printer(options).done(node + " is removed", new Removed(node));
+    printer(options).done(node + " is removed", new RemoveResult(node));
   }
 
   @Command(
@@ -340,7 +340,7 @@ public final class ClusterCommands {
     printer(options)
         .done(
             "the certificate of %s %s is revoked".formatted(JsonRecordMapper.enumName(role), name),
-            new Revoked(name, role));
+            new RevokeResult(name, role));
   }
 
   @Command(
@@ -393,21 +393,21 @@ public final class ClusterCommands {
           boolean yes)
       throws StorageSystemException, IOException {
     var cluster = recovery(options, yes);
-    var leftOut = without == null ? List.<String>of() : without;
-    if (!leftOut.isEmpty()) {
-      cluster.restoreWithout(leftOut);
+    var excluded = without == null ? List.<String>of() : without;
+    if (!excluded.isEmpty()) {
+      cluster.restoreWithout(excluded);
     }
     var printer = printer(options);
     var report =
-        new Waiting(options, printer).until(() -> cluster.restore(leftOut), RestoreText::left);
-    printer.document(report, () -> RestoreText.print(report, printer));
+        new ClusterProgressPoller(options, printer).until(() -> cluster.restore(excluded), RestoreReportFormatter::remaining);
+    printer.document(report, () -> RestoreReportFormatter.print(report, printer));
   }
 
   @Command(name = "adopt", description = "Create a volume from orphan extents after a metadata restore.")
   void adopt(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
-          String found,
+          String orphanId,
       @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.")
           StorageAddress volume,
       @Option(
@@ -425,9 +425,9 @@ public final class ClusterCommands {
     }
     var cluster = new ClusterRecoveryService(options.cluster(session, false, named));
     var name = volume.path();
-    var uuid = cluster.adopt(found, name, over == null ? null : over.path());
+    var uuid = cluster.adopt(orphanId, name, over == null ? null : over.path());
     printer(options)
-        .done("volume '%s' created from %s".formatted(name, found), new Adopted(name, uuid));
+        .done("volume '%s' created from %s".formatted(name, orphanId), new AdoptResult(name, uuid));
   }
 
   @Command(
@@ -466,7 +466,7 @@ public final class ClusterCommands {
     var cluster = new ClusterRecoveryService(SelectedCluster.of(context, options.credentials));
     var result = cluster.recoverFiles(directory, inPlace);
     var printer = printer(options);
-    printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
+    printer.document(result, () -> FileRecoveryFormatter.print(result, dryRun, printer));
     if (!result.isComplete()) {
       throw new StorageSystemException.CommandFailed(
           "some files cannot be recovered, so the segments are kept; start all datanodes"
@@ -484,20 +484,20 @@ public final class ClusterCommands {
   void discard(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
-          String found,
+          String orphanId,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
       throws StorageSystemException, IOException {
-    printer(options).done(found + " is discarded", recovery(options, yes).discard(found));
+    printer(options).done(orphanId + " is discarded", recovery(options, yes).discard(orphanId));
   }
 
-  private NodeChanges changes(WaitOptions options) throws StorageSystemException, IOException {
-    return new NodeChanges(cluster(options), options, printer(options));
+  private NodeMaintenanceRunner changes(WaitOptions options) throws StorageSystemException, IOException {
+    return new NodeMaintenanceRunner(cluster(options), options, printer(options));
   }
 
-  private Printer printer(ClusterOptions options) {
+  private ResultPrinter printer(ClusterOptions options) {
     return session.printer(options);
   }
 

@@ -24,9 +24,9 @@ class ClusterOptions extends HostOptions {
 
   /// Formats a suggested command with the options that select this cluster.
   ///
-  /// @param words the unquoted arguments after `lumeo`
-  String command(String... words) {
-    var all = new ArrayList<>(List.of(words));
+  /// @param arguments the unquoted arguments after `lumeo`
+  String command(String... arguments) {
+    var all = new ArrayList<>(List.of(arguments));
     all.addAll(selector().hostArguments(""));
     selector()
         .directory()

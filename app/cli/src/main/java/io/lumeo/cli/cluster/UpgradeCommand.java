@@ -1,9 +1,9 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Entry;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer;
+import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterService;
@@ -38,7 +38,7 @@ public final class UpgradeCommand implements Callable<Integer> {
           "Restart command, after '--'; {node}, {role} and {address} are substituted (default: "
               + NodeRestartCommand.DEFAULT
               + ").")
-  private List<String> words = new ArrayList<>();
+  private List<String> restartCommand = new ArrayList<>();
 
   @Option(
       names = "--all",
@@ -55,15 +55,15 @@ public final class UpgradeCommand implements Callable<Integer> {
   private boolean dryRun;
 
   /// The structured output.
-  record Upgrade(String version, List<RollingUpgrade.UpgradeStep> steps, boolean dryRun) {}
+  record UpgradeResult(String version, List<RollingUpgrade.UpgradeStep> steps, boolean dryRun) {}
 
   private UpgradeCommand(CliSession session) {
     this.session = session;
   }
 
   /// Its entry among the commands.
-  public static Entry entry(CliSession session) {
-    return new Entry(
+  public static SubcommandDefinition entry(CliSession session) {
+    return new SubcommandDefinition(
         "cluster upgrade",
         "Upgrade a running cluster to this version, one node at a time.",
         () -> new UpgradeCommand(session));
@@ -81,9 +81,9 @@ public final class UpgradeCommand implements Callable<Integer> {
             options.credentials);
     var restart =
         new NodeRestartCommand(
-            words.isEmpty() ? List.of(NodeRestartCommand.DEFAULT.split(" ")) : words, timeout);
-    var upgrade = new ClusterService(cluster).upgrade(restart, all, this::tell);
-    var result = new Upgrade(upgrade.version(), upgrade.steps(), dryRun);
+            restartCommand.isEmpty() ? List.of(NodeRestartCommand.DEFAULT.split(" ")) : restartCommand, timeout);
+    var upgrade = new ClusterService(cluster).upgrade(restart, all, this::printProgress);
+    var result = new UpgradeResult(upgrade.version(), upgrade.steps(), dryRun);
     if (!upgrade.steps().isEmpty() && dryRun) {
       printer.document(
           result, () -> printer.steps("It would run, one at a time:", upgrade.commands()));
@@ -94,9 +94,9 @@ public final class UpgradeCommand implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
-  private void tell(String progress) {
-    if (options.output().isForPeople()) {
-      session.console().print(Printer.oneLine(progress) + "\n");
+  private void printProgress(String progress) {
+    if (options.output().isHumanReadable()) {
+      session.console().print(ResultPrinter.oneLine(progress) + "\n");
     }
   }
 }

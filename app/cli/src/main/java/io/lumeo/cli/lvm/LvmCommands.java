@@ -1,7 +1,7 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Entry;
+import io.lumeo.cli.SubcommandDefinition;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -11,23 +11,23 @@ public final class LvmCommands {
   private LvmCommands() {}
 
   /// Its entry. Where no system is named it means this host's LVM, also in a pool's directory.
-  public static Entry entry(CliSession session) {
-    return new Entry(
+  public static SubcommandDefinition entry(CliSession session) {
+    return new SubcommandDefinition(
         "lvm",
         "Manage LVM activation, volume groups and thin pools.",
         () -> lvm(session));
   }
 
   private static CommandSpec lvm(CliSession session) {
-    var lvm = CommandSpec.forAnnotatedObject(new Lvm());
-    var verbs = new LvmSession(session);
+    var lvm = CommandSpec.forAnnotatedObject(new LvmRootCommand());
+    var verbs = new LvmCliSession(session);
     for (var group :
         List.of(
-            new SnapshotVerbs(verbs),
-            new VolumeVerbs(verbs),
-            new PoolVerbs(verbs),
-            new GroupVerbs(verbs),
-            new MaintenanceVerbs(verbs))) {
+            new LvmSnapshotCommands(verbs),
+            new LvmVolumeCommands(verbs),
+            new LvmThinPoolCommands(verbs),
+            new VolumeGroupCommands(verbs),
+            new LvmMaintenanceCommands(verbs))) {
       var command = CommandSpec.forAnnotatedObject(group);
       lvm.addSubcommand(command.name(), command);
     }
@@ -42,5 +42,5 @@ public final class LvmCommands {
         "Address volumes as [SYSTEM:]GROUP/NAME. For other operations use 'lumeo volume',"
             + " 'snapshot', 'pool' and 'trash'. --dry-run prints the exact LVM commands."
       })
-  private static final class Lvm {}
+  private static final class LvmRootCommand {}
 }

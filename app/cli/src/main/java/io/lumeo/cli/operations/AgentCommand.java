@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Output;
+import io.lumeo.cli.OutputOption;
 import io.lumeo.service.local.DaemonService;
 import io.lumeo.service.local.SystemSelector;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class AgentCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     new DaemonService(
-            session.context(SystemSelector.of(null, configuration), new Output(), false, false))
+            session.context(SystemSelector.of(null, configuration), new OutputOption(), false, false))
         .runAgent(
             monitoring,
             file -> session.console().print("managing the hosts of %s%n".formatted(file)));

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.monitoring.AlertService;
 import io.lumeo.service.monitoring.AlertService.AlertRow;
 import io.lumeo.service.monitoring.AlertService.ChannelTestResult;
@@ -66,14 +66,14 @@ record AlertCommands(CliSession session) {
         "The silence is written to conf.d/silences.yaml and applied."
       })
   int silence(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Option(
               names = "--for",
               required = true,
               paramLabel = "TIME",
               description = "Duration, such as 2h or 3d.")
           Duration length,
-      @Mixin SilenceOptions which)
+      @Mixin AlertSilenceOptions which)
       throws IOException {
     var silenced =
         new AlertService(session.context(options)).silence(which.scope(), length, options.reason);
@@ -86,7 +86,7 @@ record AlertCommands(CliSession session) {
       description = {
         "Remove the silences with the same --on, --object and --rule."
       })
-  int unsilence(@Mixin EditOptions options, @Mixin SilenceOptions which) throws IOException {
+  int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which) throws IOException {
     var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);
     var what = ended.count() == 1 ? "1 silence" : ended.count() + " silences";
     return session.finish(options, "end " + what, what + " ended", ended.version());
@@ -106,7 +106,7 @@ record AlertCommands(CliSession session) {
       return ExitCode.OK.code();
     }
     return (tested.stream().anyMatch(ChannelTestResult::isDelivered)
-            ? ExitCode.HALF_DONE
+            ? ExitCode.PARTIAL
             : ExitCode.UNEXPECTED)
         .code();
   }

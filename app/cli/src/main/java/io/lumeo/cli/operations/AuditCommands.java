@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.audit.AuditNameResolver;
 import io.lumeo.service.audit.AuditService;
@@ -22,7 +22,7 @@ record AuditCommands(CliSession session) {
   @Command(
       name = "list",
       description = "List audit records, newest first.")
-  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter)
+  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilterOptions filter)
       throws StorageSystemException, IOException {
     var found = new AuditService(session.context(options)).search(filter.filter());
     session.printer(options).list(found.lines(), columns(found.names()));
@@ -49,10 +49,10 @@ record AuditCommands(CliSession session) {
       })
   void verify(@Mixin ConfigurationOptions options) throws IOException {
     var checked = new AuditService(session.context(options)).verify();
-    session.printer(options).done(sentence(checked), checked);
+    session.printer(options).done(summary(checked), checked);
   }
 
-  private static String sentence(AuditService.AuditVerificationResult intact) {
+  private static String summary(AuditService.AuditVerificationResult intact) {
     var end =
         intact.unwitnessed() == 0
             ? ""

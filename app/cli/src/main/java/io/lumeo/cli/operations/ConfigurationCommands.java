@@ -4,8 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.configuration.AutoscalerConfigImporter;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationSchema;
@@ -36,7 +36,7 @@ record ConfigurationCommands(CliSession session) {
           Column.text("AUTHOR", Version::author),
           Column.text("REASON", Version::reason));
 
-  private static final List<Column<ConfigError>> MISTAKES =
+  private static final List<Column<ConfigError>> ERROR_COLUMNS =
       List.of(
           Column.text("WHERE", m -> "%s:%d:%d".formatted(m.file(), m.line(), m.column())),
           Column.text("KEY", ConfigError::path),
@@ -48,7 +48,7 @@ record ConfigurationCommands(CliSession session) {
   void check(@Mixin ConfigurationOptions options) throws IOException {
     var printer = session.printer(options);
     var checked =
-        new StateService(session.context(options)).check(errors -> printer.list(errors, MISTAKES));
+        new StateService(session.context(options)).check(errors -> printer.list(errors, ERROR_COLUMNS));
     printer.done(checked.message(), checked);
   }
 
@@ -60,12 +60,12 @@ record ConfigurationCommands(CliSession session) {
   }
 
   /// Wraps plain text for structured output.
-  public record Text(String text) {}
+  public record TextOutput(String text) {}
 
   private void print(ConfigurationOptions options, String text) {
     session
         .printer(options)
-        .document(new Text(text), () -> session.console().print(Printer.plain(text)));
+        .document(new TextOutput(text), () -> session.console().print(ResultPrinter.sanitize(text)));
   }
 
   @Command(name = "schema", description = "Print the JSON Schema of the configuration.")
@@ -80,15 +80,15 @@ record ConfigurationCommands(CliSession session) {
         "Apply the configuration files and record them as a new version.",
         "A running agent reloads them. If they are invalid, the previous version stays active."
       })
-  int apply(@Mixin EditOptions options) throws IOException {
+  int apply(@Mixin ConfigEditOptions options) throws IOException {
     var state = new StateService(session.context(options));
     return report(options, state.apply(options.reason), "apply %s".formatted(state.path()));
   }
 
-  private int report(ConfigurationOptions options, Optional<Version> active, String would) {
+  private int report(ConfigurationOptions options, Optional<Version> active, String action) {
     var printer = session.printer(options);
     if (active.isEmpty()) {
-      return printer.would(would);
+      return printer.dryRun(action);
     }
     printer.done("version %d is active".formatted(active.get().number()), active.get());
     return ExitCode.OK.code();
@@ -125,7 +125,7 @@ record ConfigurationCommands(CliSession session) {
         "Apply any pending edits first, so that they are saved in the history."
       })
   int rollBack(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "VERSION", description = "Version number, from 'lumeo config history'.")
           int number,
       @Option(
@@ -150,7 +150,7 @@ record ConfigurationCommands(CliSession session) {
       throws IOException {
     var source = new ConfigFileText(String.valueOf(file.getFileName()), Files.readString(file));
     var imported = AutoscalerConfigImporter.convert(source);
-    session.console().print(Printer.plain(imported.yaml()));
+    session.console().print(ResultPrinter.sanitize(imported.yaml()));
     if (!imported.errors().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "%d entries were skipped; first error: %s"

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -47,7 +47,7 @@ final class DoctorCommand implements Callable<Integer> {
       description = "Configured name, SSH host, 'local', or a pool directory (with a slash).")
   private String system = "";
 
-  @Mixin private SystemOptions options = new SystemOptions();
+  @Mixin private StorageSystemOptions options = new StorageSystemOptions();
 
   @Option(
       names = "--nagios",
@@ -61,24 +61,24 @@ final class DoctorCommand implements Callable<Integer> {
   @Override
   public Integer call() throws StorageSystemException, IOException {
     if (nagios) {
-      return answer();
+      return runNagiosCheck();
     }
-    var round = round();
-    var examination = round.examination();
+    var report = report();
+    var examination = report.examination();
     var printer = session.printer(options);
     printer.document(
-        ExaminationView.of(examination),
+        DoctorReportView.of(examination),
         () -> {
           HealthCheckFormatter.lines(examination).forEach(printer::line);
-          scope(round).forEach(printer::line);
+          scope(report).forEach(printer::line);
         });
-    if (round.failure() != null) {
-      throw round.failure();
+    if (report.failure() != null) {
+      throw report.failure();
     }
-    return round.hasProblems() ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
+    return report.hasProblems() ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
-  private DoctorService.DoctorResult round() throws StorageSystemException, IOException {
+  private DoctorService.DoctorResult report() throws StorageSystemException, IOException {
     return new DoctorService(session.context(options)).examine(system.replaceFirst(":$", ""));
   }
 
@@ -88,23 +88,23 @@ final class DoctorCommand implements Callable<Integer> {
     }
     var lines = new ArrayList<>(List.of("examined: " + String.join(", ", report.examined())));
     for (var other : report.skipped()) {
-      var words = new ArrayList<>(List.of("lumeo", "doctor", other));
-      words.addAll(options.selector().hostArguments(""));
+      var arguments = new ArrayList<>(List.of("lumeo", "doctor", other));
+      arguments.addAll(options.selector().hostArguments(""));
       lines.add(
-          words.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "not examined: ", "")));
+          arguments.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "not examined: ", "")));
     }
     return lines;
   }
 
   /// Reports a failure of the check itself as UNKNOWN.
-  private int answer() {
+  private int runNagiosCheck() {
     NagiosOutput answer;
     try {
-      var round = round();
+      var report = report();
       answer =
-          round.failure() == null || round.hasProblems()
-              ? NagiosOutput.of(round.examination())
-              : NagiosOutput.unknown(String.valueOf(round.failure().getMessage()));
+          report.failure() == null || report.hasProblems()
+              ? NagiosOutput.of(report.examination())
+              : NagiosOutput.unknown(String.valueOf(report.failure().getMessage()));
     } catch (StorageSystemException | IOException e) {
       answer = NagiosOutput.unknown(String.valueOf(e.getMessage()));
     }
@@ -114,50 +114,50 @@ final class DoctorCommand implements Callable<Integer> {
   }
 
   /// The structured output of an [HealthCheckReport].
-  public record ExaminationView(
-      String system, Instant takenAt, List<FindingView> findings, List<UsageGauge> gauges) {
+  public record DoctorReportView(
+      String system, Instant takenAt, List<DoctorProblemView> problems, List<UsageGauge> gauges) {
 
-    static ExaminationView of(HealthCheckReport examination) {
-      return new ExaminationView(
+    static DoctorReportView of(HealthCheckReport examination) {
+      return new DoctorReportView(
           examination.system(),
           examination.takenAt(),
-          examination.problems().stream().map(FindingView::of).toList(),
+          examination.problems().stream().map(DoctorProblemView::of).toList(),
           examination.gauges());
     }
 
     /// A [Problem].
-    public record FindingView(
+    public record DoctorProblemView(
         String severity,
         ProblemCode code,
         String subject,
         Map<String, String> arguments,
         String problem,
         String consequence,
-        List<AdviceView> advice) {
-      static FindingView of(Problem finding) {
-        return new FindingView(
-            HealthCheckFormatter.level(finding).toLowerCase(Locale.ROOT),
-            finding.code(),
-            finding.subject(),
-            finding.arguments(),
-            HealthCheckFormatter.headline(finding),
-            HealthCheckFormatter.consequence(finding),
-            finding.remedies().stream().map(AdviceView::of).toList());
+        List<DoctorRemedyView> advice) {
+      static DoctorProblemView of(Problem problem) {
+        return new DoctorProblemView(
+            HealthCheckFormatter.level(problem).toLowerCase(Locale.ROOT),
+            problem.code(),
+            problem.subject(),
+            problem.arguments(),
+            HealthCheckFormatter.headline(problem),
+            HealthCheckFormatter.consequence(problem),
+            problem.remedies().stream().map(DoctorRemedyView::of).toList());
       }
     }
 
     /// A [Remedy].
     ///
     /// @param change which change it is, such as `extend-volume`; null where it is none
-    public record AdviceView(
+    public record DoctorRemedyView(
         Remedy.Kind kind,
         RemedyAction action,
         String text,
         @Nullable String change,
         @Nullable Change parameters) {
-      static AdviceView of(Remedy advice) {
+      static DoctorRemedyView of(Remedy advice) {
         var change = ChangeRemedyConverter.toChange(advice);
-        return new AdviceView(
+        return new DoctorRemedyView(
             advice.kind(),
             advice.action(),
             advice.text(),

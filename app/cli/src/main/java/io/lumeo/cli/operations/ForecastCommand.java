@@ -3,8 +3,8 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.ForecastService;
 import io.lumeo.storage.StorageSystemException;
@@ -32,7 +32,7 @@ final class ForecastCommand implements Callable<Integer> {
 
   private final CliSession session;
 
-  @Mixin private SystemOptions options = new SystemOptions();
+  @Mixin private StorageSystemOptions options = new StorageSystemOptions();
 
   @Parameters(
       arity = "0..1",
@@ -45,14 +45,14 @@ final class ForecastCommand implements Callable<Integer> {
   @Option(
       names = "--what-if",
       paramLabel = "CHANGE",
-      converter = ScenarioOption.class,
+      converter = WhatIfScenarioConverter.class,
       description = {
         "Show how a change would affect the forecast; repeatable.",
         "volume=200G: add and fill a volume of this size.",
         "delete=14: delete the 14 oldest snapshots.",
         "monthly=6 or POLICY.monthly=6: keep 6 monthly snapshots; likewise hourly to yearly."
       })
-  private List<WhatIfScenario> suppositions = new ArrayList<>();
+  private List<WhatIfScenario> scenarios = new ArrayList<>();
 
   @Option(
       names = "--load",
@@ -78,27 +78,27 @@ final class ForecastCommand implements Callable<Integer> {
       var systems = forecasts.poll();
       var printer = session.printer(options);
       if (months != null) {
-        printer.list(forecasts.purchases(months), ForecastText.PURCHASES);
+        printer.list(forecasts.purchases(months), ForecastFormatter.PURCHASES);
       } else if (load) {
-        printer.list(forecasts.loads(), ForecastText.LOADS);
-      } else if (!suppositions.isEmpty()) {
-        printer.list(forecasts.whatIf(suppositions), ForecastText.SCENARIOS);
+        printer.list(forecasts.loads(), ForecastFormatter.LOADS);
+      } else if (!scenarios.isEmpty()) {
+        printer.list(forecasts.whatIf(scenarios), ForecastFormatter.SCENARIOS);
       } else {
         var lines = forecasts.forecasts();
         printer.document(lines, () -> print(printer, forecasts, lines));
         if (address == null
             && systems.failures().isEmpty()
             && systems.rows().stream().allMatch(system -> system.pools().isEmpty())) {
-          session.sayHowToBegin(options);
+          session.warnIfNoPool(options);
         }
       }
       return ExitCode.overall(systems);
     }
   }
 
-  private void print(Printer printer, ForecastService forecasts, List<ForecastRow> lines) {
+  private void print(ResultPrinter printer, ForecastService forecasts, List<ForecastRow> lines) {
     if (address == null || address.path().isEmpty()) {
-      ForecastText.printOverview(printer, lines);
+      ForecastFormatter.printOverview(printer, lines);
       forecasts.loadWarnings().forEach(printer::line);
       return;
     }
@@ -106,7 +106,7 @@ final class ForecastCommand implements Callable<Integer> {
       if (i > 0) {
         printer.line("");
       }
-      ForecastText.printDetails(printer, lines.get(i));
+      ForecastFormatter.printDetails(printer, lines.get(i));
     }
   }
 }

@@ -4,9 +4,9 @@ import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
@@ -29,10 +29,10 @@ import picocli.CommandLine.Parameters;
 /// `lumeo migration`: moves volumes between pools and systems.
 @Command(name = "migration", synopsisSubcommandLabel = "COMMAND")
 record MigrationCommands(CliSession session) {
-  private static final String WHICH =
+  private static final String MIGRATION_HELP =
       "Source [SYSTEM:][POOL/]VOLUME, or the migration ID.";
 
-  private static final Duration STOP_DEADLINE = Duration.ofMinutes(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofMinutes(10);
 
   /// Some systems take a while to notice that a client has gone.
   private static final Duration AFTER_STOP = Duration.ofMinutes(1);
@@ -55,7 +55,7 @@ record MigrationCommands(CliSession session) {
         "Without a running agent, this command copies the data itself; run it again to catch up."
       })
   int start(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Parameters(index = "0", paramLabel = "VOLUME", description = "[SYSTEM:][POOL/]VOLUME.")
           StorageAddress volume,
       @Parameters(
@@ -80,7 +80,7 @@ record MigrationCommands(CliSession session) {
     var printer = session.printer(options);
     var status = started.status();
     if (status == null) {
-      return printer.would(started.action());
+      return printer.dryRun(started.action());
     }
     var state =
         started.transferredBytes() == null
@@ -114,8 +114,8 @@ record MigrationCommands(CliSession session) {
         "The old volume is kept under another name. If the command is interrupted, run it again."
       })
   int finish(
-      @Mixin EditOptions options,
-      @Parameters(index = "0", paramLabel = "VOLUME", description = WHICH) StorageAddress volume,
+      @Mixin ConfigEditOptions options,
+      @Parameters(index = "0", paramLabel = "VOLUME", description = MIGRATION_HELP) StorageAddress volume,
       @Parameters(
               index = "1..*",
               paramLabel = "COMMAND",
@@ -126,19 +126,19 @@ record MigrationCommands(CliSession session) {
       @Option(
               names = "--wait",
               paramLabel = "TIME",
-              converter = DurationOption.class,
+              converter = DurationConverter.class,
               description =
                   "Time to wait for the volume to be idle (default: 1m with COMMAND,"
                       + " otherwise 0).")
           @Nullable Duration wait)
       throws StorageSystemException, IOException, InterruptedException {
-    var hook = Optional.ofNullable(stop).map(words -> new CommandHook(words, STOP_DEADLINE));
-    var patience = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
+    var hook = Optional.ofNullable(stop).map(arguments -> new CommandHook(arguments, STOP_TIMEOUT));
+    var timeout = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
     var locator = locator(options, volume, false);
     var migration = locator.find(volume);
-    var moved = locator.migrations().finish(migration, hook, patience);
+    var moved = locator.migrations().finish(migration, hook, timeout);
     if (moved.isEmpty()) {
-      return session.printer(options).would("finish: " + migration.policy().title());
+      return session.printer(options).dryRun("finish: " + migration.policy().title());
     }
     print(options, volume, moved.get());
     return ExitCode.OK.code();
@@ -148,8 +148,8 @@ record MigrationCommands(CliSession session) {
       name = "cancel",
       description = "Cancel a migration and delete its copies and snapshots.")
   int cancel(
-      @Mixin EditOptions options,
-      @Parameters(paramLabel = "VOLUME", description = WHICH) StorageAddress volume,
+      @Mixin ConfigEditOptions options,
+      @Parameters(paramLabel = "VOLUME", description = MIGRATION_HELP) StorageAddress volume,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
@@ -160,7 +160,7 @@ record MigrationCommands(CliSession session) {
     var cancelled = locator.migrations().cancel(migration, volume.toString());
     var printer = session.printer(options);
     if (options.dryRun) {
-      return printer.would("cancel: " + migration.policy().title());
+      return printer.dryRun("cancel: " + migration.policy().title());
     }
     printer.document(
         cancelled,
@@ -171,14 +171,14 @@ record MigrationCommands(CliSession session) {
     return ExitCode.OK.code();
   }
 
-  private MigrationLocator locator(EditOptions options, StorageAddress volume, boolean yes)
+  private MigrationLocator locator(ConfigEditOptions options, StorageAddress volume, boolean yes)
       throws IOException {
     var context = session.context(options, yes);
     return new MigrationLocator(
         context, MigrationService.of(context, volume.system(), options.reason));
   }
 
-  private void print(EditOptions options, StorageAddress address, MovedVolume moved) {
+  private void print(ConfigEditOptions options, StorageAddress address, MovedVolume moved) {
     var printer = session.printer(options);
     printer.document(
         moved,
@@ -197,7 +197,7 @@ record MigrationCommands(CliSession session) {
         });
   }
 
-  private static List<String> deletion(EditOptions options, MovedVolume moved) {
+  private static List<String> deletion(ConfigEditOptions options, MovedVolume moved) {
     var steps = new ArrayList<String>();
     if (moved.old() != null) {
       if (moved.oldSnapshot() != null) {
@@ -214,8 +214,8 @@ record MigrationCommands(CliSession session) {
   }
 
   /// A command line that finds the same configuration.
-  private static String command(EditOptions options, String... words) {
-    var all = new ArrayList<>(List.of(words));
+  private static String command(ConfigEditOptions options, String... arguments) {
+    var all = new ArrayList<>(List.of(arguments));
     all.addAll(options.selector().hostArguments(""));
     options
         .selector()

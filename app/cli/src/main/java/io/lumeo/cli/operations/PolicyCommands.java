@@ -5,7 +5,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.policy.PolicyService.PolicySummary;
@@ -94,7 +94,7 @@ record PolicyCommands(CliSession session) {
 
   @Command(name = "pause", description = "Pause a policy, so that it neither takes nor deletes snapshots.")
   int pause(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageSystemException, IOException {
     return print(options, policies(options).pause(id, true, options.reason));
@@ -102,7 +102,7 @@ record PolicyCommands(CliSession session) {
 
   @Command(name = "resume", description = "Resume a paused policy.")
   int resume(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageSystemException, IOException {
     return print(options, policies(options).pause(id, false, options.reason));
@@ -110,7 +110,7 @@ record PolicyCommands(CliSession session) {
 
   @Command(name = "remove", description = "Remove a policy, keeping its snapshots.")
   int remove(
-      @Mixin EditOptions options,
+      @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
       @Option(
               names = {"-y", "--yes"},
@@ -156,7 +156,7 @@ record PolicyCommands(CliSession session) {
         "This runs its hooks, takes its snapshots and applies its retention."
       })
   int run(
-      @Mixin RunOptions options,
+      @Mixin ManualRunOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageSystemException, IOException, InterruptedException {
     var run = new PolicyRunService(session.context(options)).run(id);
@@ -172,19 +172,19 @@ record PolicyCommands(CliSession session) {
   /// The structured output of an edit.
   ///
   /// @param version the active configuration version
-  public record Changed(String policy, int version) {}
+  public record PolicyEditResult(String policy, int version) {}
 
   private PolicyService policies(ConfigurationOptions options) {
     return new PolicyService(session.context(options));
   }
 
-  private int print(EditOptions options, PolicyService.PolicyEditResult edited) {
-    var sentence = sentence(edited, options instanceof PolicyOptions);
+  private int print(ConfigEditOptions options, PolicyService.PolicyEditResult edited) {
+    var message = message(edited, options instanceof PolicyOptions);
     return session.finish(
-        options, edited.action(), sentence, new Changed(edited.policy(), edited.version()));
+        options, edited.action(), message, new PolicyEditResult(edited.policy(), edited.version()));
   }
 
-  private static String sentence(PolicyService.PolicyEditResult edited, boolean hasNewSettings) {
+  private static String message(PolicyService.PolicyEditResult edited, boolean hasNewSettings) {
     var id = edited.policy();
     var policy = edited.details();
     if (policy == null) {

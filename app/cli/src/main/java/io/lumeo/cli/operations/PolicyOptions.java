@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of `policy add` and `policy set`.
-final class PolicyOptions extends EditOptions {
+final class PolicyOptions extends ConfigEditOptions {
   @Option(names = "--hourly", description = "Take a snapshot each hour.")
   private boolean hourly;
 

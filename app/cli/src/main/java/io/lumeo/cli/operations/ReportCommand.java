@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.cli.Output;
+import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.monitoring.ReportService;
@@ -66,7 +66,7 @@ final class ReportCommand implements Callable<Integer> {
   public Integer call() throws StorageSystemException, IOException {
     var selector = SystemSelector.of(directory, file).withHost(null, sudo);
     write(
-        new ReportService(session.context(selector, new Output(), false, false))
+        new ReportService(session.context(selector, new OutputOption(), false, false))
             .create(name, period, html));
     return 0;
   }

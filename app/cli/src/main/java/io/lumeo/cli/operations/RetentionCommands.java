@@ -4,7 +4,7 @@ import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
-import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.storage.StorageSystemException;

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 final class TrimCommand implements Callable<Integer> {
   private final CliSession session;
 
-  @Mixin private RunOptions options = new RunOptions();
+  @Mixin private ManualRunOptions options = new ManualRunOptions();
 
   @Parameters(
       arity = "0..1",

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Size;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
 import io.lumeo.storage.StorageSystemException;
@@ -31,8 +31,8 @@ import picocli.CommandLine.Option;
 record TuneCommands(CliSession session) {
   private static final List<Column<TuningResult>> RESULTS =
       List.of(
-          Column.text("MEASURED", result -> words(result.parameters())),
-          Column.text("FIGURES", result -> figures(result.figures())));
+          Column.text("MEASURED", result -> formatParameters(result.parameters())),
+          Column.text("FIGURES", result -> measurements(result.figures())));
 
   @Command(
       name = "chunk-size",
@@ -43,12 +43,12 @@ record TuneCommands(CliSession session) {
               names = "--chunk",
               paramLabel = "SIZE",
               description = "Chunk size to test; repeatable (default: 64K, 256K, 1M).")
-          @Nullable List<Size> chunks)
+          @Nullable List<ByteSize> chunks)
       throws StorageSystemException, IOException {
     var candidates =
         chunks == null
             ? List.of(64L << 10, 256L << 10, 1L << 20)
-            : chunks.stream().map(Size::bytes).toList();
+            : chunks.stream().map(ByteSize::bytes).toList();
     print(options, tuning(options).chunkSize(candidates));
   }
 
@@ -78,19 +78,19 @@ record TuneCommands(CliSession session) {
         });
   }
 
-  private static void print(Printer printer, TuningRecommendation advice) {
+  private static void print(ResultPrinter printer, TuningRecommendation advice) {
     printer.line("for %s: %s".formatted(advice.use(), advice.choice()));
     advice.reasons().forEach(reason -> printer.line("    " + reason));
   }
 
-  private static String words(Map<String, String> parameters) {
+  private static String formatParameters(Map<String, String> parameters) {
     return parameters.entrySet().stream()
         .map(entry -> entry.getKey() + " " + entry.getValue())
         .collect(Collectors.joining(", "));
   }
 
-  private static String figures(Map<String, Double> figures) {
-    return figures.entrySet().stream()
+  private static String measurements(Map<String, Double> measurements) {
+    return measurements.entrySet().stream()
         .map(entry -> String.format(Locale.ROOT, "%s %.4g", entry.getKey(), entry.getValue()))
         .collect(Collectors.joining(", "));
   }

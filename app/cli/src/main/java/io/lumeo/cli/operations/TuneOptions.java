@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.HostOptions;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.local.PoolPaths;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.tuning.BenchmarkLimits;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 
 /// The options of `lumeo tune`: where and how much to measure.
 final class TuneOptions extends HostOptions {
-  @Option(names = "--state", paramLabel = "DIR", description = SystemOptions.STATE)
+  @Option(names = "--state", paramLabel = "DIR", description = StorageSystemOptions.STATE)
   @Nullable Path state;
 
   @Option(
@@ -43,7 +43,7 @@ final class TuneOptions extends HostOptions {
       paramLabel = "SIZE",
       defaultValue = "1G",
       description = "Working set size; should exceed the disk's cache (default: 1G).")
-  private Size region = new Size(1L << 30);
+  private ByteSize region = new ByteSize(1L << 30);
 
   @Option(
       names = "--longest",

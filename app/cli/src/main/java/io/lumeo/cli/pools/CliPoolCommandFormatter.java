@@ -36,31 +36,31 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
 
   @Override
   public List<String> format(PoolAction action, List<String> options) {
-    var words = words(action);
-    return words.isEmpty()
+    var arguments = arguments(action);
+    return arguments.isEmpty()
         ? List.of()
-        : Stream.of(List.of("lumeo"), words, options).flatMap(List::stream).toList();
+        : Stream.of(List.of("lumeo"), arguments, options).flatMap(List::stream).toList();
   }
 
-  private static List<String> words(PoolAction action) {
+  private static List<String> arguments(PoolAction action) {
     return switch (action) {
       case CreateVolume a -> {
-        var words =
+        var arguments =
             tagged(a.tags(), List.of("volume", "create", a.name(), Long.toString(a.sizeBytes())));
-        option(words, "--quota", a.quotaBytes());
-        option(words, "--external-origin", a.externalOrigin());
-        yield words;
+        option(arguments, "--quota", a.quotaBytes());
+        option(arguments, "--external-origin", a.externalOrigin());
+        yield arguments;
       }
-      case Snapshots a -> snapshotWords(a.snapshots());
+      case Snapshots a -> snapshotArguments(a.snapshots());
       // No command gives a clone a quota.
       case Clone a ->
           a.quotaBytes() == null
               ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
               : List.of();
-      case UndoCreate a -> deleteWords(a.snapshot(), a.name());
+      case UndoCreate a -> deleteArguments(a.snapshot(), a.name());
       case Delete a when VolumeTags.isInTrash(a.tags()) ->
           List.of("trash", "purge", a.name(), "--yes");
-      case Delete a -> deleteWords(a.snapshot(), a.name());
+      case Delete a -> deleteArguments(a.snapshot(), a.name());
       case Resize a when a.sizeBytes() < a.fromBytes() ->
           List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()), "--yes");
       case Resize a -> List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()));
@@ -73,52 +73,52 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       case ExtendData a -> List.of("pool", "extend", "--data-size", Long.toString(a.sizeBytes()));
       case ExtendMetadata a ->
           List.of("pool", "extend", "--meta-size", Long.toString(a.sizeBytes()));
-      case Configure a -> optionWords(a.options());
+      case Configure a -> optionArguments(a.options());
       case Message a -> List.of("pool", "message", a.text());
     };
   }
 
   /// The command gives all snapshots the same tags, so it shows those they have in common.
-  private static List<String> snapshotWords(List<Snapshot> snapshots) {
-    var words = new ArrayList<>(List.of("snapshot", "create"));
+  private static List<String> snapshotArguments(List<Snapshot> snapshots) {
+    var arguments = new ArrayList<>(List.of("snapshot", "create"));
     var tags = new TreeSet<>(snapshots.getFirst().tags());
     for (var snapshot : snapshots) {
-      words.addAll(
+      arguments.addAll(
           List.of(snapshot.origin(), SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags())));
       tags.retainAll(snapshot.tags());
     }
-    return tagged(tags, words);
+    return tagged(tags, arguments);
   }
 
-  private static List<String> deleteWords(boolean isSnapshot, String name) {
+  private static List<String> deleteArguments(boolean isSnapshot, String name) {
     return List.of(isSnapshot ? "snapshot" : "volume", "delete", name, "--now", "--yes");
   }
 
-  private static List<String> optionWords(Change.SetPoolOptions options) {
-    var words = new ArrayList<>(List.of("pool", "set"));
+  private static List<String> optionArguments(Change.SetPoolOptions options) {
+    var arguments = new ArrayList<>(List.of("pool", "set"));
     option(
-        words,
+        arguments,
         "--discard",
         "nopassdown".equals(options.discards()) ? "no-passdown" : options.discards());
-    option(words, "--low-water", options.lowWaterBytes());
-    option(words, "--auto-extend-step", options.autoExtendStepBytes());
-    option(words, "--auto-extend-max", options.autoExtendMaximumBytes());
-    option(words, "--zero-new-blocks", options.zeroNewBlocks());
-    option(words, "--error-if-no-space", options.errorIfNoSpace());
-    option(words, "--no-space-timeout", options.noSpaceTimeoutSeconds());
-    option(words, "--commit-period", options.commitPeriodSeconds());
-    option(words, "--read-only", options.readOnly());
-    return words;
+    option(arguments, "--low-water", options.lowWaterBytes());
+    option(arguments, "--auto-extend-step", options.autoExtendStepBytes());
+    option(arguments, "--auto-extend-max", options.autoExtendMaximumBytes());
+    option(arguments, "--zero-new-blocks", options.zeroNewBlocks());
+    option(arguments, "--error-if-no-space", options.errorIfNoSpace());
+    option(arguments, "--no-space-timeout", options.noSpaceTimeoutSeconds());
+    option(arguments, "--commit-period", options.commitPeriodSeconds());
+    option(arguments, "--read-only", options.readOnly());
+    return arguments;
   }
 
-  private static void option(List<String> words, String name, @Nullable Object value) {
+  private static void option(List<String> arguments, String name, @Nullable Object value) {
     if (value != null) {
-      words.addAll(List.of(name, value.toString()));
+      arguments.addAll(List.of(name, value.toString()));
     }
   }
 
-  private static List<String> tagged(Collection<String> tags, List<String> words) {
-    var all = new ArrayList<>(words);
+  private static List<String> tagged(Collection<String> tags, List<String> arguments) {
+    var all = new ArrayList<>(arguments);
     // The command adds Lumeo's own tags by itself, and refuses them from a person.
     new TreeSet<>(VolumeTags.withoutReserved(tags)).forEach(tag -> option(all, "--tag", tag));
     return all;

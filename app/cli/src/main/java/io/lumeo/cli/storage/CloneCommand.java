@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Tags;
+import io.lumeo.cli.TagOptions;
 import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageSystemException;
@@ -37,7 +37,7 @@ final class CloneCommand implements Callable<Integer> {
   @Option(names = "--inactive", description = "Do not activate the clone.")
   private boolean inactive;
 
-  @Mixin private Tags tags = new Tags();
+  @Mixin private TagOptions tags = new TagOptions();
   @Mixin private DriverOptions driverOptions = new DriverOptions();
 
   CloneCommand(CliSession session) {

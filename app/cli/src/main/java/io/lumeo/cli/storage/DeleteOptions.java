@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.DestroyOptions;
+import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /// The options of `volume delete` and `snapshot delete`.
 
-final class DeleteOptions extends DestroyOptions {
+final class DeleteOptions extends DestructiveChangeOptions {
 
   @Option(names = "--now", description = "Delete permanently, bypassing the trash.")
   private boolean now;

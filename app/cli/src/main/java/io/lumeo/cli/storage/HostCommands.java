@@ -3,10 +3,10 @@ package io.lumeo.cli.storage;
 import static io.lumeo.cli.storage.StorageCommands.percent;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.UsageRow;
@@ -58,7 +58,7 @@ final class HostCommands {
         "LVM hosts require root; see --sudo."
       })
   void show(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "SYSTEM",
@@ -72,45 +72,45 @@ final class HostCommands {
     var host =
         new InventoryService(session.context(options))
             .host(system == null ? "" : system.replaceFirst(":$", ""));
-    var found = host.inventory();
-    var complaints = complaints(found, host.commands());
+    var inventory = host.inventory();
+    var healthMessages = healthMessages(inventory, host.commands());
     var printer = session.printer(options);
-    printer.document(found, () -> print(printer, host, found, devices, complaints));
+    printer.document(inventory, () -> print(printer, host, inventory, devices, healthMessages));
   }
 
   private static void print(
-      Printer printer,
+      ResultPrinter printer,
       InventoryService.HostInventory host,
-      Inventory found,
+      Inventory inventory,
       boolean devices,
-      List<String> complaints) {
-    if (found.pools().isEmpty()) {
+      List<String> healthMessages) {
+    if (inventory.pools().isEmpty()) {
       printer.line(
           "there is no volume group on %s; --host names another host, or a pool of the configuration"
-              .formatted(found.system()));
+              .formatted(inventory.system()));
     } else {
-      printer.table(found.pools(), poolColumns(host, found));
+      printer.table(inventory.pools(), poolColumns(host, inventory));
     }
-    if (!found.volumes().isEmpty()) {
+    if (!inventory.volumes().isEmpty()) {
       printer.line("");
-      printer.table(found.volumes(), volumeColumns(found));
+      printer.table(inventory.volumes(), volumeColumns(inventory));
     }
-    if (devices && !found.devices().isEmpty()) {
+    if (devices && !inventory.devices().isEmpty()) {
       printer.line("");
-      printer.table(found.devices(), deviceColumns(found));
+      printer.table(inventory.devices(), deviceColumns(inventory));
     }
-    if (!complaints.isEmpty()) {
+    if (!healthMessages.isEmpty()) {
       printer.line("");
-      complaints.forEach(printer::line);
+      healthMessages.forEach(printer::line);
     }
   }
 
-  private static List<Column<Pool>> poolColumns(InventoryService.HostInventory host, Inventory found) {
+  private static List<Column<Pool>> poolColumns(InventoryService.HostInventory host, Inventory inventory) {
     return List.of(
-        Column.text("POOL", found::nameOf),
+        Column.text("POOL", inventory::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
-        Column.number("SIZE", pool -> Size.human(pool.data().sizeBytes())),
-        Column.number("FREE", pool -> Size.human(pool.data().freeBytes())),
+        Column.number("SIZE", pool -> ByteSize.format(pool.data().sizeBytes())),
+        Column.number("FREE", pool -> ByteSize.format(pool.data().freeBytes())),
         Column.number("DATA%", pool -> percent(pool.data())),
         Column.number("META%", pool -> percent(pool.metadata())),
         Column.text("GROWS AT", pool -> selfExtension(pool)),
@@ -140,13 +140,13 @@ final class HostCommands {
                 rule.monitored() ? "" : ", but not monitored");
   }
 
-  private static List<Column<Volume>> volumeColumns(Inventory found) {
+  private static List<Column<Volume>> volumeColumns(Inventory inventory) {
     return List.of(
-        Column.text("VOLUME", found::nameOf),
+        Column.text("VOLUME", inventory::nameOf),
         Column.text("KIND", volume -> JsonRecordMapper.enumName(volume.kind())),
-        Column.number("SIZE", volume -> Size.human(volume.sizeBytes())),
+        Column.number("SIZE", volume -> ByteSize.format(volume.sizeBytes())),
         Column.number("DATA%", volume -> percent(volume.data())),
-        Column.text("ORIGIN", volume -> origin(found, volume)),
+        Column.text("ORIGIN", volume -> origin(inventory, volume)),
         Column.text("CONTENT", HostCommands::content),
         Column.text("STATE", HostCommands::state),
         Column.text("TAGS", volume -> String.join(",", VolumeTags.forDisplay(volume.tags()))),
@@ -154,9 +154,9 @@ final class HostCommands {
         Column.text("UUID", Volume::uuid).ifWide());
   }
 
-  private static @Nullable String origin(Inventory found, Volume volume) {
+  private static @Nullable String origin(Inventory inventory, Volume volume) {
     return Optional.ofNullable(volume.origin())
-        .flatMap(found::volume)
+        .flatMap(inventory::volume)
         .map(Volume::name)
         .orElse(null);
   }
@@ -180,33 +180,33 @@ final class HostCommands {
     if (!volume.health().isOk()) {
       return JsonRecordMapper.enumName(volume.health().state());
     }
-    var words = new ArrayList<String>();
-    words.add(volume.open() ? "open" : volume.active() ? "active" : "inactive");
+    var states = new ArrayList<String>();
+    states.add(volume.open() ? "open" : volume.active() ? "active" : "inactive");
     if (volume.readOnly()) {
-      words.add("read-only");
+      states.add("read-only");
     }
-    return String.join(",", words);
+    return String.join(",", states);
   }
 
-  private static List<Column<Inventory.Device>> deviceColumns(Inventory found) {
+  private static List<Column<Inventory.Device>> deviceColumns(Inventory inventory) {
     return List.of(
         Column.text("DEVICE", Inventory.Device::path),
-        Column.text("GROUP", device -> found.pool(device.pool()).map(Pool::name).orElse(null)),
-        Column.number("SIZE", device -> Size.human(device.usage().sizeBytes())),
-        Column.number("FREE", device -> Size.human(device.usage().freeBytes())),
+        Column.text("GROUP", device -> inventory.pool(device.pool()).map(Pool::name).orElse(null)),
+        Column.number("SIZE", device -> ByteSize.format(device.usage().sizeBytes())),
+        Column.number("FREE", device -> ByteSize.format(device.usage().freeBytes())),
         Column.text("STATE", device -> device.missing() ? "missing" : "present"));
   }
 
   /// The system's own messages about unhealthy objects.
-  private static List<String> complaints(Inventory found, RemedyTarget commands) {
+  private static List<String> healthMessages(Inventory inventory, RemedyTarget commands) {
     var lines = new ArrayList<String>();
-    found.pools().forEach(pool -> complain(lines, pool.health(), commands));
-    found.volumes().forEach(volume -> complain(lines, volume.health(), commands));
-    found.warnings().forEach(warning -> lines.add("warning: " + warning));
+    inventory.pools().forEach(pool -> addHealthMessage(lines, pool.health(), commands));
+    inventory.volumes().forEach(volume -> addHealthMessage(lines, volume.health(), commands));
+    inventory.warnings().forEach(warning -> lines.add("warning: " + warning));
     return lines;
   }
 
-  private static void complain(List<String> lines, HealthStatus health, RemedyTarget commands) {
+  private static void addHealthMessage(List<String> lines, HealthStatus health, RemedyTarget commands) {
     if (!health.isOk() && !health.message().isEmpty()) {
       lines.add("%s: %s".formatted(JsonRecordMapper.enumName(health.state()), commands.reasonOf(health)));
     }
@@ -218,7 +218,7 @@ final class HostCommands {
         "Show current usage, without taking LVM locks."
       })
   void usage(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "NAME",
@@ -231,10 +231,10 @@ final class HostCommands {
   }
 
   private static @Nullable String size(@Nullable SpaceUsage usage) {
-    return usage == null ? null : Size.human(usage.sizeBytes());
+    return usage == null ? null : ByteSize.format(usage.sizeBytes());
   }
 
   private static @Nullable String used(@Nullable SpaceUsage usage) {
-    return usage == null ? null : Size.human(usage.usedBytes());
+    return usage == null ? null : ByteSize.format(usage.usedBytes());
   }
 }

@@ -2,10 +2,10 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.DestroyOptions;
-import io.lumeo.cli.PlanText;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.DestructiveChangeOptions;
+import io.lumeo.cli.PlanFormatter;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.change.PlanRecoveryService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
@@ -43,13 +43,13 @@ final class PlanCommands {
         "List interrupted plans.",
         "Plans that are still running are also listed."
       })
-  void list(@Mixin SystemOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin StorageSystemOptions options) throws StorageSystemException, IOException {
     session.printer(options).list(new PlanRecoveryService(session.context(options)).list(""), COLUMNS);
   }
 
   @Command(name = "show", description = "Show the steps of an unfinished plan.")
   void show(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageSystemException, IOException {
     var plan = new PlanRecoveryService(session.context(options)).show("", id);
@@ -57,7 +57,7 @@ final class PlanCommands {
     printer.document(
         plan,
         () -> {
-          PlanText.lines(plan).forEach(printer::line);
+          PlanFormatter.lines(plan).forEach(printer::line);
           printer.line(
               "%d of %d steps are known to be done"
                   .formatted(plan.stepsDone(), plan.steps().size()));
@@ -84,7 +84,7 @@ final class PlanCommands {
         "An extension cannot be rolled back; use 'lumeo plan finish'."
       })
   int undo(
-      @Mixin DestroyOptions options,
+      @Mixin DestructiveChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageSystemException, IOException {
     return end(options, id, true);

@@ -3,9 +3,9 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
@@ -38,8 +38,8 @@ final class PoolCommands {
       List.of(
           Column.text("NAME", PoolRow::address),
           Column.text("STATE", PoolRow::status),
-          Column.number("SIZE", row -> Size.human(row.dataSizeBytes())),
-          Column.number("USED", row -> Size.human(row.dataUsedBytes())),
+          Column.number("SIZE", row -> ByteSize.format(row.dataSizeBytes())),
+          Column.number("USED", row -> ByteSize.format(row.dataUsedBytes())),
           Column.number("DATA%", row -> percent(row.dataUsedBytes(), row.dataSizeBytes())),
           Column.number("META%", row -> percent(row.metadataUsedBytes(), row.metadataSizeBytes())),
           Column.number("VOLUMES", PoolRow::volumeCount),
@@ -60,7 +60,7 @@ final class PoolCommands {
       name = "list",
       description = "List the pools of all systems, with their usage.")
   void list(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
@@ -69,14 +69,14 @@ final class PoolCommands {
       throws StorageSystemException, IOException {
     var pools = new InventoryService(session.context(options)).pools(address);
     if (!pools.hasPool()) {
-      session.sayHowToBegin(options);
+      session.warnIfNoPool(options);
     }
     session.printer(options).list(pools.rows(), columns(pools.rows()));
   }
 
   @Command(name = "show", description = "Show the details of a pool.")
   void show(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
@@ -116,22 +116,22 @@ final class PoolCommands {
   /// mean `--data-size` and `--meta-size` here.
   static final class SizeOptions implements IParameterPreprocessor {
     private static final Pattern SIZE = Pattern.compile("\\+.*|[0-9.]+[A-Za-z]{0,3}");
-    private static final Map<String, String> MEANT =
+    private static final Map<String, String> ALIASES =
         Map.of("--data", "--data-size", "--metadata", "--meta-size");
 
     /// The stack has the next word on top, so a value lies below its option.
     @Override
     public boolean preprocess(
-        java.util.Stack<String> words,
+        java.util.Stack<String> arguments,
         CommandSpec command,
         ArgSpec argument,
         Map<String, Object> info) {
-      for (int i = 0; i < words.size(); i++) {
-        var parts = words.get(i).split("=", 2);
-        var meant = MEANT.get(parts[0]);
-        var value = parts.length == 2 ? parts[1] : i > 0 ? words.get(i - 1) : "";
+      for (int i = 0; i < arguments.size(); i++) {
+        var parts = arguments.get(i).split("=", 2);
+        var meant = ALIASES.get(parts[0]);
+        var value = parts.length == 2 ? parts[1] : i > 0 ? arguments.get(i - 1) : "";
         if (meant != null && SIZE.matcher(value).matches()) {
-          words.set(i, meant + words.get(i).substring(parts[0].length()));
+          arguments.set(i, meant + arguments.get(i).substring(parts[0].length()));
         }
       }
       return false;
@@ -148,7 +148,7 @@ final class PoolCommands {
       @Mixin ChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address,
-      @Mixin PoolSettings settings,
+      @Mixin PoolSettingOptions settings,
       @Option(
               names = "--auto-extend-at",
               paramLabel = "PERCENT",
@@ -183,7 +183,7 @@ final class PoolCommands {
           Column.number(
               "USABLE FREE",
               row ->
-                  Size.human(
+                  ByteSize.format(
                       Objects.requireNonNullElse(row.usableFreeBytes(), row.dataFreeBytes()))));
     }
     return columns;

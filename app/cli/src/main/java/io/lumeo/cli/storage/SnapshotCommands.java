@@ -3,11 +3,11 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.DestroyOptions;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.Tags;
+import io.lumeo.cli.DestructiveChangeOptions;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.cli.TagOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.snapshot.RollbackSpec;
@@ -34,7 +34,7 @@ final class SnapshotCommands {
   private static final List<Column<ChangedExtent>> CHANGES =
       List.of(
           Column.number("OFFSET", ChangedExtent::offset),
-          Column.number("LENGTH", range -> Size.human(range.lengthBytes())),
+          Column.number("LENGTH", range -> ByteSize.format(range.lengthBytes())),
           Column.text("CHANGE", range -> JsonRecordMapper.enumName(range.kind())));
 
   private final CliSession session;
@@ -58,11 +58,11 @@ final class SnapshotCommands {
               arity = "1..*",
               description =
                   "Volume address and snapshot name. The default name is a timestamp.")
-          List<StorageAddress> words,
+          List<StorageAddress> arguments,
       @Option(
               names = "--store",
               paramLabel = "SIZE|PERCENT",
-              converter = StoreOption.class,
+              converter = SnapshotStoreSizeConverter.class,
               description = "The store of a classic snapshot: 5G, or 20%% of its origin.")
           Change.@Nullable StoreSize store,
       @Option(
@@ -74,41 +74,41 @@ final class SnapshotCommands {
               description =
                   "Create a writable snapshot, if supported. It cannot be copied.")
           boolean writable,
-      @Mixin Tags tags)
+      @Mixin TagOptions tags)
       throws StorageSystemException, IOException {
-    var wanted =
-        wanted(words).stream()
+    var requested =
+        parseSnapshots(arguments).stream()
             .map(one ->
                 new SnapshotSpec(
                     one.origin().path(), one.name(), store, !inactive, !writable, tags.list()))
             .toList();
     var snapshots = new SnapshotService(session.context(options));
-    return session.print(options, snapshots.create(words.getFirst().system(), wanted));
+    return session.print(options, snapshots.create(arguments.getFirst().system(), requested));
   }
 
   /// @param name null for one with the time
-  private record Wanted(StorageAddress origin, @Nullable String name) {}
+  private record SnapshotArgument(StorageAddress origin, @Nullable String name) {}
 
-  private static List<Wanted> wanted(List<StorageAddress> words) throws StorageException {
-    var wanted = new ArrayList<Wanted>();
-    for (var rest = words.iterator(); rest.hasNext(); ) {
+  private static List<SnapshotArgument> parseSnapshots(List<StorageAddress> arguments) throws StorageException {
+    var requested = new ArrayList<SnapshotArgument>();
+    for (var rest = arguments.iterator(); rest.hasNext(); ) {
       var word = rest.next();
       int at = word.path().lastIndexOf('@');
-      if (!word.system().equals(words.getFirst().system())) {
+      if (!word.system().equals(arguments.getFirst().system())) {
         throw new StorageException.InvalidArgument(
             "'%s' and '%s' name different systems; take their snapshots one by one"
-                .formatted(words.getFirst(), word));
+                .formatted(arguments.getFirst(), word));
       } else if (at >= 0) {
         var origin = new StorageAddress(word.system(), word.path().substring(0, at));
-        wanted.add(new Wanted(origin, word.path().substring(at + 1)));
-      } else if (rest.hasNext() || words.size() == 1) {
-        wanted.add(new Wanted(word, rest.hasNext() ? rest.next().toString() : null));
+        requested.add(new SnapshotArgument(origin, word.path().substring(at + 1)));
+      } else if (rest.hasNext() || arguments.size() == 1) {
+        requested.add(new SnapshotArgument(word, rest.hasNext() ? rest.next().toString() : null));
       } else {
         throw new StorageException.InvalidArgument(
             "'%s' has no name for its snapshot; write VOLUME@NAME for each".formatted(word));
       }
     }
-    return wanted;
+    return requested;
   }
 
   @Command(
@@ -118,14 +118,14 @@ final class SnapshotCommands {
         "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
       })
   void list(
-      @Mixin ListOptions options,
+      @Mixin VolumeListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Show only this SYSTEM:, pool or volume.")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
-    new VolumeListing(session, options)
+    new VolumeListPrinter(session, options)
         .print(address, options.exact, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
@@ -133,10 +133,10 @@ final class SnapshotCommands {
       name = "show",
       description = "Show the details of a snapshot, including its exclusive space.")
   void show(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address)
       throws StorageSystemException, IOException {
-    new VolumeListing(session, options).show(VolumeLookup.snapshot(address));
+    new VolumeListPrinter(session, options).show(VolumeLookup.snapshot(address));
   }
 
   @Command(
@@ -146,7 +146,7 @@ final class SnapshotCommands {
         "'written' ranges have new data; 'emptied' ranges read as zeroes."
       })
   void changes(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address,
       @Option(
               names = "--since",
@@ -190,7 +190,7 @@ final class SnapshotCommands {
             + " rollback is refused or deferred until the next activation."
       })
   int rollback(
-      @Mixin DestroyOptions options,
+      @Mixin DestructiveChangeOptions options,
       @Parameters(
               paramLabel = "VOLUME@SNAPSHOT",
               description = "The snapshot; with --to, the volume.")
@@ -218,7 +218,7 @@ final class SnapshotCommands {
     if (noSafety && safetyName != null) {
       throw new StorageException.InvalidArgument("specify either --safety or --no-safety");
     }
-    var wanted =
+    var requested =
         new RollbackSpec(
             to == null ? address : new StorageAddress(address.system(), to.path()),
             to == null ? null : address.path(),
@@ -226,7 +226,7 @@ final class SnapshotCommands {
             !noSafety,
             safetyName);
     try {
-      return session.print(options, new SnapshotService(session.context(options)).rollBack(wanted));
+      return session.print(options, new SnapshotService(session.context(options)).rollBack(requested));
     } catch (StorageSystemException.OutOfSpace full) {
       if (noSafety) {
         throw full;

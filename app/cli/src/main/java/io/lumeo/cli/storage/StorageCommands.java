@@ -1,7 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.Entry;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
@@ -18,27 +18,27 @@ public final class StorageCommands {
   private StorageCommands() {}
 
   /// Their entries.
-  public static List<Entry> entries(CliSession session) {
+  public static List<SubcommandDefinition> entries(CliSession session) {
     var clone = "Create a writable clone of a snapshot or volume.";
     return List.of(
-        new Entry("pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
-        new Entry(
+        new SubcommandDefinition("pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
+        new SubcommandDefinition(
             "volume",
             "Create, list, mount, resize and delete volumes.",
             () -> new VolumeCommands(session)),
-        new Entry("volume clone", clone, () -> new CloneCommand(session)),
-        new Entry(
+        new SubcommandDefinition("volume clone", clone, () -> new CloneCommand(session)),
+        new SubcommandDefinition(
             "snapshot",
             "Create, copy, restore and delete snapshots.",
             () -> new SnapshotCommands(session)),
-        new Entry("clone", clone, () -> new CloneCommand(session)),
-        new Entry(
+        new SubcommandDefinition("clone", clone, () -> new CloneCommand(session)),
+        new SubcommandDefinition(
             "trash", "List, restore and purge deleted volumes and snapshots.", () -> new TrashCommands(session)),
-        new Entry(
+        new SubcommandDefinition(
             "host",
             "Show the inventory and health of one system.",
             () -> new HostCommands(session)),
-        new Entry(
+        new SubcommandDefinition(
             "plan",
             "Resume or roll back interrupted operations.",
             () -> new PlanCommands(session)));

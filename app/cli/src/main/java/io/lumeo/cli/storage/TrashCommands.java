@@ -3,7 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.DestroyOptions;
+import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.storage.StorageSystemException;
@@ -33,14 +33,14 @@ final class TrashCommands {
       name = "list",
       description = "List the trash of all systems, with expiry times.")
   void list(
-      @Mixin ListOptions options,
+      @Mixin VolumeListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
               description = "Only this SYSTEM: or pool.")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
-    new VolumeListing(session, options).printTrash(address, options.exact);
+    new VolumeListPrinter(session, options).printTrash(address, options.exact);
   }
 
   @Command(
@@ -58,7 +58,7 @@ final class TrashCommands {
       description =
           "Permanently delete a volume or snapshot from the trash.")
   int purge(
-      @Mixin DestroyOptions options,
+      @Mixin DestructiveChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "NAME", description = NAME)
           @Nullable StorageAddress address,
       @Option(

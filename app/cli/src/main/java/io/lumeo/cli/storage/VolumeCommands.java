@@ -3,10 +3,10 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.DestroyOptions;
-import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.Tags;
+import io.lumeo.cli.DestructiveChangeOptions;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.cli.TagOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.volume.VolumeSpec;
@@ -54,16 +54,16 @@ final class VolumeCommands {
               arity = "0..1",
               paramLabel = "SIZE",
               description = "Volume size, such as 10G, 512MiB or 4096s.")
-          @Nullable Size sizeArgument,
+          @Nullable ByteSize sizeArgument,
       @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
-          @Nullable Size sizeOption,
-      @Mixin Tags tags,
+          @Nullable ByteSize sizeOption,
+      @Mixin TagOptions tags,
       @Mixin DriverOptions driverOptions,
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
               description = "Maximum pool space that the volume may use.")
-          @Nullable Size quota,
+          @Nullable ByteSize quota,
       @Option(
               names = "--external-origin",
               paramLabel = "FILE",
@@ -122,7 +122,7 @@ final class VolumeCommands {
         "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
       })
   void list(
-      @Mixin ListOptions options,
+      @Mixin VolumeListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
@@ -133,7 +133,7 @@ final class VolumeCommands {
               description = "List the snapshots too.")
           boolean all)
       throws StorageSystemException, IOException {
-    new VolumeListing(session, options)
+    new VolumeListPrinter(session, options)
         .print(
             address,
             options.exact,
@@ -144,10 +144,10 @@ final class VolumeCommands {
       name = "show",
       description = "Show the details of a volume, including its exclusive space.")
   void show(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
       throws StorageSystemException, IOException {
-    new VolumeListing(session, options).show(VolumeLookup.bySyntax(address));
+    new VolumeListPrinter(session, options).show(VolumeLookup.bySyntax(address));
   }
 
   @Command(
@@ -157,13 +157,13 @@ final class VolumeCommands {
         "Also shows the effect of a snapshot, a clone, a deletion and a disk failure."
       })
   void explain(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
       throws StorageSystemException, IOException {
     var explanation =
         new VolumeService(session.context(options)).explain(VolumeLookup.any(address));
     var printer = session.printer(options);
-    printer.document(explanation, () -> new ExplanationText(explanation, printer).print());
+    printer.document(explanation, () -> new SpaceExplanationFormatter(explanation, printer).print());
   }
 
   @Command(
@@ -171,7 +171,7 @@ final class VolumeCommands {
       description =
           "Print a volume's address, with QEMU and libvirt settings.")
   void export(
-      @Mixin SystemOptions options,
+      @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
       throws StorageSystemException, IOException {
     var export = new InventoryService(session.context(options)).export(address);
@@ -191,7 +191,7 @@ final class VolumeCommands {
               names = "--quota",
               paramLabel = "SIZE",
               description = "Maximum pool space that the volume may use; 0 for no limit.")
-          @Nullable Size quota)
+          @Nullable ByteSize quota)
       throws StorageSystemException, IOException {
     if (tags.isEmpty() && quota == null) {
       throw new StorageException.InvalidArgument(
@@ -250,7 +250,7 @@ final class VolumeCommands {
             + " requires confirmation. The aliases grow and extend imply --no-shrink."
       })
   int resize(
-      @Mixin DestroyOptions options,
+      @Mixin DestructiveChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
       @Parameters(
               arity = "0..1",

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CommandLineFixture;
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
+import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
@@ -169,11 +169,11 @@ public final class HostFixture {
 
   /// Runs a command with a person at the terminal who gives this answer.
   public Outcome answering(@Nullable String answer, String... typed) {
-    var words = Lumeo.words(typed);
+    var words = LumeoCommand.expandArguments(typed);
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
-        new Console(
+        new CliConsole(
             new BufferedReader(new StringReader(answer == null ? "" : answer + "\n")),
             new PrintWriter(out),
             new PrintWriter(err),
@@ -181,14 +181,14 @@ public final class HostFixture {
             "lumeo");
     var surroundings = surroundings();
     var entries =
-        AllCommands.entries(
+        CliCommandRegistry.entries(
             surroundings,
             console,
             stop(),
             state -> {
               throw new AssertionError("no agent is started here");
             });
-    int exitCode = Lumeo.commandLine(console, entries, words).execute(words);
+    int exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
     console.out().flush();
     return new Outcome(exitCode, out.toString(), err.toString());
   }

@@ -516,8 +516,8 @@ class LvmCommandsTest {
     "HANGS,9,did not end in time",
     "NOT_STARTED,5,could not be started"
   })
-  void aHostInTroubleHasItsExitCode(SimulatedHost.InjectedFault trouble, int exitCode, String message) {
-    host.inject(trouble, 0);
+  void aHostInFaultHasItsExitCode(SimulatedHost.InjectedFault fault, int exitCode, String message) {
+    host.inject(fault, 0);
     lumeo.fails(exitCode, message, "host show");
   }
 }

@@ -77,7 +77,7 @@ class ConfigurationCommandsTest {
   }
 
   @Test
-  void everyMistakeIsListedWithItsPlace() throws IOException {
+  void everyErrorIsListedWithItsPlace() throws IOException {
     Files.writeString(file, "hots: []\npolicies:\n  - id: A\n    schedule: 61 * * * *\n");
     var checked = lumeo.run("config", "check");
     assertThat(checked.exitCode()).isEqualTo(2);

@@ -45,7 +45,7 @@ class CopyVerificationTest {
   }
 
   @Test
-  void aComparisonFindsDamageThatCopiesShareAndTheNextCopyIsSound() throws IOException {
+  void aComparisonFindsDamageThatCopiesShareAndTheNextCopyIsClean() throws IOException {
     lumeo.ok("snapshot create photos@tuesday");
     lumeo.fails(3, "no complete copy of photos@tuesday", "snapshot compare tuesday " + backup);
     lumeo.ok("snapshot copy tuesday " + backup);

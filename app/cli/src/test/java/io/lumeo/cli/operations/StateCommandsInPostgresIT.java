@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.testing.rig.PostgresServer;
 
 /// The same, remembered in PostgreSQL.
-class StateCommandsInPostgresIT extends StateCommandsTest {
+class StateCommandsInPostgresIT extends StateBackupCommandsTest {
   private final String address = PostgresServer.shared().newDatabase();
 
   @Override

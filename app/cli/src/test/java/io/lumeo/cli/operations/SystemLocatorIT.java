@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemLocator;
@@ -34,7 +34,7 @@ class SystemLocatorIT {
 
   private SystemLocator locator(String... words) {
     return new SystemLocator(
-        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words).selector());
+        lumeo.surroundings(), CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
   private String nameOf(String system, String... words) throws StorageSystemException, IOException {
@@ -42,7 +42,7 @@ class SystemLocatorIT {
   }
 
   @Test
-  void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageSystemException, IOException {
+  void anotherUsersPoolIsUsedOnlyIfItIsNamed() throws StorageSystemException, IOException {
     lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 

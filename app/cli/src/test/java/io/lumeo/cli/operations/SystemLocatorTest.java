@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemLocator;
@@ -32,7 +32,7 @@ class SystemLocatorTest {
 
   private SystemLocator locator(String... words) {
     return new SystemLocator(
-        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words).selector());
+        lumeo.surroundings(), CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
   private String nameOf(String system, String... words) throws StorageSystemException, IOException {

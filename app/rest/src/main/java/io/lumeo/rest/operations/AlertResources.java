@@ -13,7 +13,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Severity;
-import io.lumeo.rest.Page;
+import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.SilenceRequest;
@@ -30,13 +30,13 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
     implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
 
-  private static final String[] NARROWED = {"state", "severity", "system"};
+  private static final String[] FILTER_FIELDS = {"state", "severity", "system"};
 
   @Override
   public List<ApiRoute> routes() {
     return List.of(
         ApiRoute.of("GET", "/api/v1/alerts", "lists the alerts, most severe first", this::alerts)
-            .filterableBy(NARROWED)
+            .filterableBy(FILTER_FIELDS)
             .produces(BodyType.many(AlertView.class)),
         ApiRoute.of(
                 "POST",
@@ -44,7 +44,7 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
                 "applies a remedy of an alert, or shows its plan",
                 this::applyRemedy)
             .queryParam(ApiRoute.DRY_RUN, "boolean")
-            .queryParam(ChangeResources.SEQUENCE, "integer")
+            .queryParam(StorageChangeResources.SEQUENCE, "integer")
             .produces(BodyType.one(RemedyResult.class))
             .storageChange(),
         ApiRoute.of("GET", SILENCES, "lists the silences", _ -> silences())
@@ -111,12 +111,12 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
 
   private ApiResponse alerts(RequestContext call) {
     return ApiResponse.ok(
-        Page.narrowed(
+        Paginator.filter(
             call,
             monitoring.alerts().stream()
                 .map(known -> AlertView.of(known, monitoring.commandOptions()))
                 .toList(),
-            NARROWED));
+            FILTER_FIELDS));
   }
 
   // --- remedies
@@ -154,7 +154,7 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
   ///
   /// @param change the change and its plan; null for a policy run
   /// @param runs the policy's results; empty for a change
-  public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
+  public record RemedyResult(@Nullable ChangeResultView change, List<OperationResultView> runs) {}
 
   private ApiResponse applyRemedy(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
     var alert = monitoring.alert(call.pathParam("alert"));
@@ -167,9 +167,9 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
     }
     var begun = systems.now();
     var done =
-        monitoring.applyRemedy(CallRequester.context(systems, call), alert, call.pathParam("remedy"));
-    var change = done.change() == null ? null : ChangeView.of(done.change(), call.caller(), begun);
-    return ApiResponse.ok(new RemedyResult(change, RunView.ofPolicy(done.runs())));
+        monitoring.applyRemedy(HttpRequester.context(systems, call), alert, call.pathParam("remedy"));
+    var change = done.change() == null ? null : ChangeResultView.of(done.change(), call.caller(), begun);
+    return ApiResponse.ok(new RemedyResult(change, OperationResultView.ofPolicy(done.runs())));
   }
 
   // --- silences

@@ -32,7 +32,7 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
   ///
   /// @param rebalancing whether to move replicas until the datanodes are evenly full
   /// @param repairBytesPerSecond the repair rate limit per datanode; 0 for none
-  public record ClusterChange(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
+  public record ClusterUpdateRequest(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
 
   @Override
   public List<ApiRoute> routes() {
@@ -45,7 +45,7 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
             .versionedBy("uuid", "rebalancing", "repairBytesPerSecond")
             .produces(BodyType.one(ClusterView.class)),
         ApiRoute.of("PATCH", CLUSTER, "starts or stops a rebalance, or limits repair", this::change)
-            .consumes(BodyType.one(ClusterChange.class))
+            .consumes(BodyType.one(ClusterUpdateRequest.class))
             .produces(BodyType.one(ClusterView.class)),
         ApiRoute.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
             .produces(BodyType.one(ClusterView.class)),
@@ -93,7 +93,7 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
 
   private ApiResponse change(RequestContext call) throws StorageSystemException, IOException {
     var cluster = cluster(call);
-    var wanted = call.body(ClusterChange.class);
+    var wanted = call.body(ClusterUpdateRequest.class);
     if (wanted.repairBytesPerSecond() != null) {
       cluster.limitRepair(wanted.repairBytesPerSecond());
     }
@@ -115,6 +115,6 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
 
   private ClusterService cluster(RequestContext call) throws StorageSystemException, IOException {
     return new ClusterService(
-        SelectedCluster.of(CallRequester.context(systems, call), call.pathParam("system")));
+        SelectedCluster.of(HttpRequester.context(systems, call), call.pathParam("system")));
   }
 }

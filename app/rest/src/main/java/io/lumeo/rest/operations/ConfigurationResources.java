@@ -44,16 +44,16 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
             .produces(BodyType.one(ConfigurationView.class)),
         ApiRoute.of("POST", CONFIGURATION + "/check", "validates a configuration", this::check)
             .readOnly()
-            .consumes(BodyType.one(CheckRequest.class))
+            .consumes(BodyType.one(ConfigurationCheckRequest.class))
             .produces(BodyType.many(ConfigError.class)),
         ApiRoute.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
-            .produces(BodyType.many(VersionView.class)),
+            .produces(BodyType.many(ConfigurationVersionView.class)),
         ApiRoute.of("GET", VERSION, "returns a configuration version", this::version)
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.one(ConfigurationView.class)),
         ApiRoute.of("GET", VERSION + "/diff", "returns a version's changes as a unified diff", this::diff)
             .queryParam("from", "integer")
-            .produces(BodyType.one(DiffView.class)),
+            .produces(BodyType.one(ConfigurationDiffView.class)),
         ApiRoute.of("POST", VERSION + "/rollback", "rolls the configuration back to a version", this::rollBack)
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.one(ConfigurationView.class)));
@@ -65,20 +65,20 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
   public record ConfigurationRequest(String text, @Nullable String comment) {}
 
   /// A configuration text to validate.
-  public record CheckRequest(String text) {}
+  public record ConfigurationCheckRequest(String text) {}
 
   /// An entry in the configuration history.
-  public record VersionView(int number, String author, Instant at, String comment) {
-    static VersionView of(Version version) {
-      return new VersionView(version.number(), version.author(), version.time(), version.reason());
+  public record ConfigurationVersionView(int number, String author, Instant at, String comment) {
+    static ConfigurationVersionView of(Version version) {
+      return new ConfigurationVersionView(version.number(), version.author(), version.time(), version.reason());
     }
   }
 
   /// A diff between two versions, with secrets masked.
-  public record DiffView(int from, int to, String diff) {}
+  public record ConfigurationDiffView(int from, int to, String diff) {}
 
   private ApiResponse check(RequestContext call) throws IOException {
-    return ApiResponse.ok(service(call).check(call.body(CheckRequest.class).text()));
+    return ApiResponse.ok(service(call).check(call.body(ConfigurationCheckRequest.class).text()));
   }
 
   /// An `If-Match` header was checked before, as for every change.
@@ -109,7 +109,7 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
       throw new StorageException.InvalidArgument("invalid version '%s': expected a number".formatted(from));
     }
     var first = Integer.parseInt(from);
-    return ApiResponse.ok(new DiffView(first, to, service(call).diff(first, to)));
+    return ApiResponse.ok(new ConfigurationDiffView(first, to, service(call).diff(first, to)));
   }
 
   private ApiResponse rollBack(RequestContext call) throws StorageSystemException, IOException {
@@ -119,10 +119,10 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
   }
 
   private ApiResponse versions(RequestContext call) throws StorageSystemException, IOException {
-    return ApiResponse.ok(service(call).versions().stream().map(VersionView::of).toList());
+    return ApiResponse.ok(service(call).versions().stream().map(ConfigurationVersionView::of).toList());
   }
 
   private ConfigurationService service(RequestContext call) throws IOException {
-    return new ConfigurationService(CallRequester.context(systems, call));
+    return new ConfigurationService(HttpRequester.context(systems, call));
   }
 }

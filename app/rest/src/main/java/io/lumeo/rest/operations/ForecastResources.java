@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 record ForecastResources(
     ManagedSystems managed, SystemRegistry systems, MonitoringService monitoring, String version)
     implements ResourceGroup {
-  private static final int USUAL_POINTS = 300;
-  private static final int MOST_POINTS = 2000;
+  private static final int DEFAULT_POINTS = 300;
+  private static final int MAX_POINTS = 2000;
 
   @Override
   public List<ApiRoute> routes() {
@@ -66,12 +66,12 @@ record ForecastResources(
   /// A summary of all systems.
   ///
   /// @param status the worst status of any alert or system
-  /// @param needs the problems that require action, worst first
+  /// @param problems the problems that require action, worst first
   /// @param earliestFull the resource that fills first, if any
   public record Overview(
       DisplayStatus status,
-      List<Need> needs,
-      Capacity capacity,
+      List<OverviewProblem> problems,
+      CapacitySummary capacity,
       @Nullable ForecastView earliestFull,
       String version) {}
 
@@ -80,7 +80,7 @@ record ForecastResources(
   /// @param system the affected system, or empty
   /// @param command the first suggested step, or null
   /// @param alert the corresponding alert; null until one exists
-  public record Need(
+  public record OverviewProblem(
       Severity severity,
       String title,
       String detail,
@@ -89,8 +89,8 @@ record ForecastResources(
       @Nullable String command,
       List<String> next,
       @Nullable AlertView alert) {
-    static Need of(AlertView alert) {
-      return new Need(
+    static OverviewProblem of(AlertView alert) {
+      return new OverviewProblem(
           alert.severity(),
           alert.summary(),
           alert.detail(),
@@ -101,9 +101,9 @@ record ForecastResources(
           alert);
     }
 
-    static Need of(RegisteredSystem member, HealthOverview.Condition condition, Instant now) {
+    static OverviewProblem of(RegisteredSystem member, HealthOverview.Condition condition, Instant now) {
       var doctor = member.commandTarget().applyTo(RemedyAction.DIAGNOSE.of()).command();
-      return new Need(
+      return new OverviewProblem(
           condition.status() == DisplayStatus.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
           "%s on %s is not healthy".formatted(condition.object(), member.name()),
           condition.reason(),
@@ -119,18 +119,18 @@ record ForecastResources(
   ///
   /// @param usedBytes space that contains data
   /// @param reservedBytes space allocated to pools and volumes but still empty
-  public record Capacity(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
+  public record CapacitySummary(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
   private ApiResponse overview() {
     var now = managed.now();
-    var needs = new ArrayList<Need>();
+    var problems = new ArrayList<OverviewProblem>();
     var statuses = systems.statuses();
     var status = statuses.overall();
     monitoring.alerts().stream()
         .filter(known -> known.status() != DisplayStatus.OK && known.silence().isEmpty())
         .map(known -> AlertView.of(known, monitoring.commandOptions()))
-        .map(Need::of)
-        .forEach(needs::add);
+        .map(OverviewProblem::of)
+        .forEach(problems::add);
     var inventories = new ArrayList<Inventory>();
     for (var member : managed.members()) {
       var inventory = member.inventory();
@@ -138,47 +138,47 @@ record ForecastResources(
       var view = SystemView.of(member, inventory, statuses, false);
       status = status.or(view.status());
       if (view.state() == SystemView.State.FAILING
-          && needs.stream().noneMatch(need -> need.system().equals(member.name()))) {
-        needs.add(unreachable(view, now));
+          && problems.stream().noneMatch(problem -> problem.system().equals(member.name()))) {
+        problems.add(unreachable(view, now));
       }
       inventory
           .flatMap(statuses::unreported)
-          .ifPresent(condition -> needs.add(Need.of(member, condition, now)));
+          .ifPresent(condition -> problems.add(OverviewProblem.of(member, condition, now)));
     }
-    needs.sort(
-        Comparator.comparing(Need::severity, Comparator.reverseOrder())
-            .thenComparing(Need::since)
-            .thenComparing(Need::title));
+    problems.sort(
+        Comparator.comparing(OverviewProblem::severity, Comparator.reverseOrder())
+            .thenComparing(OverviewProblem::since)
+            .thenComparing(OverviewProblem::title));
 
     return ApiResponse.ok(
-        new Overview(status, needs, capacity(inventories), earliest(inventories), version));
+        new Overview(status, problems, capacity(inventories), earliest(inventories), version));
   }
 
-  private static Need unreachable(SystemView view, Instant now) {
-    return new Need(
+  private static OverviewProblem unreachable(SystemView view, Instant now) {
+    return new OverviewProblem(
         Severity.WARNING,
         "cannot poll %s".formatted(view.name()),
         String.valueOf(view.problem()),
         view.name(),
-        Objects.requireNonNullElse(view.lookedAt(), now),
+        Objects.requireNonNullElse(view.lastSeenAt(), now),
         null,
         List.of(),
         null);
   }
 
   /// Space that a thin pool takes from its volume group counts as used only where it contains data.
-  private static Capacity capacity(List<Inventory> inventories) {
+  private static CapacitySummary capacity(List<Inventory> inventories) {
     long size = 0;
-    long given = 0;
-    long holding = 0;
+    long allocated = 0;
+    long used = 0;
     for (var inventory : inventories) {
       size += inventory.totalSpace().sizeBytes();
       for (var pool : inventory.rootPools()) {
-        given += pool.usableSpace().usedBytes();
-        holding += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);
+        allocated += pool.usableSpace().usedBytes();
+        used += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);
       }
     }
-    return new Capacity(size, holding, given - holding, size - given);
+    return new CapacitySummary(size, used, allocated - used, size - allocated);
   }
 
   private static long emptyBytes(Inventory inventory, Pool group) {
@@ -204,8 +204,8 @@ record ForecastResources(
   }
 
   private ApiResponse series(RequestContext call) throws IOException {
-    var system = wanted(call, "system");
-    var uuid = monitoring.uuidOf(system, wanted(call, "object"));
+    var system = requiredQuery(call, "system");
+    var uuid = monitoring.uuidOf(system, requiredQuery(call, "object"));
     var measure = call.enumParam("measure", SeriesMetric.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
@@ -215,7 +215,7 @@ record ForecastResources(
         monitoring.series(system, uuid, measure.orElse(SeriesMetric.DATA_USED), from, to, points(call)));
   }
 
-  private static String wanted(RequestContext call, String name) throws StorageException {
+  private static String requiredQuery(RequestContext call, String name) throws StorageException {
     return call.query(name)
         .orElseThrow(() ->
             new StorageException.InvalidArgument(
@@ -230,10 +230,10 @@ record ForecastResources(
   }
 
   private static int points(RequestContext call) throws StorageException {
-    var text = call.query("points").orElse(Integer.toString(USUAL_POINTS));
-    if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MOST_POINTS) {
+    var text = call.query("points").orElse(Integer.toString(DEFAULT_POINTS));
+    if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MAX_POINTS) {
       throw new StorageException.InvalidArgument(
-          "invalid points '%s': expected 1 to %d".formatted(text, MOST_POINTS));
+          "invalid points '%s': expected 1 to %d".formatted(text, MAX_POINTS));
     }
     return Integer.parseInt(text);
   }

@@ -40,19 +40,19 @@ final class MigrationResources implements ResourceGroup {
   private static final String MIGRATIONS = "/api/v1/migrations";
   private static final String MIGRATION = MIGRATIONS + "/{migration}";
   private static final String WAIT = "waitSeconds";
-  private static final int LONGEST_WAIT_SECONDS = 3600;
+  private static final int MAX_WAIT_SECONDS = 3600;
 
   private final ManagedSystems managed;
   private final SystemRegistry systems;
 
   /// Keyed by migration ID. A status is read once per poll of the source host, so that viewers
   /// cause no load.
-  private final Map<String, Known> known = new ConcurrentHashMap<>();
+  private final Map<String, CachedStatus> statusCache = new ConcurrentHashMap<>();
 
   /// The ids of the migrations that requests are finishing, one for each request.
   private final Queue<String> finishing = new ConcurrentLinkedQueue<>();
 
-  private record Known(VolumeMigration migration, PollResult poll, MigrationStatus status) {}
+  private record CachedStatus(VolumeMigration migration, PollResult poll, MigrationStatus status) {}
 
   MigrationResources(ManagedSystems managed, SystemRegistry systems) {
     this.managed = managed;
@@ -93,15 +93,15 @@ final class MigrationResources implements ResourceGroup {
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(BodyType.one(MigrationRequest.class))
             .creates(status)
-            .withDryRun(RunView.class),
+            .withDryRun(OperationResultView.class),
         ApiRoute.of("POST", MIGRATION + "/finish", "transfers the final changes and cuts over", this::finish)
             .queryParam(WAIT, "integer")
             .produces(BodyType.one(MovedVolume.class))
-            .withDryRun(RunView.class)
+            .withDryRun(OperationResultView.class)
             .storageChange(),
         ApiRoute.of("POST", MIGRATION + "/cancel", "cancels a migration", this::cancel)
             .produces(BodyType.one(CancelledMigration.class))
-            .withDryRun(RunView.class)
+            .withDryRun(OperationResultView.class)
             .storageChange());
   }
 
@@ -110,7 +110,7 @@ final class MigrationResources implements ResourceGroup {
     for (var migration : VolumeMigration.allOf(managed.configuration())) {
       all.add(status(call, migration));
     }
-    known.keySet().retainAll(managed.configuration().policyIds());
+    statusCache.keySet().retainAll(managed.configuration().policyIds());
     return ApiResponse.ok(all);
   }
 
@@ -136,15 +136,15 @@ final class MigrationResources implements ResourceGroup {
     if (!(poll instanceof PollResult.Success)) {
       return MigrationStatus.of(migration, State.UNKNOWN);
     }
-    var last = known.get(migration.id());
+    var last = statusCache.get(migration.id());
     if (last == null || !last.poll().equals(poll) || !last.migration().equals(migration)) {
-      last = new Known(migration, poll, look(call, migration));
-      known.put(migration.id(), last);
+      last = new CachedStatus(migration, poll, readStatus(call, migration));
+      statusCache.put(migration.id(), last);
     }
     return last.status();
   }
 
-  private MigrationStatus look(RequestContext call, VolumeMigration migration) throws IOException {
+  private MigrationStatus readStatus(RequestContext call, VolumeMigration migration) throws IOException {
     try {
       return service(call).status(migration);
     } catch (StorageSystemException _) {
@@ -165,17 +165,17 @@ final class MigrationResources implements ResourceGroup {
     var started = service(call).start(volume, target, schedule);
     var migration = started.migration();
     if (call.flag(ApiRoute.DRY_RUN)) {
-      return would("migration.start", migration, started.summary());
+      return dryRunResponse("migration.start", migration, started.summary());
     }
     return ApiResponse.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
   private ApiResponse finish(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
-    var timeout = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
+    var timeout = Duration.ofSeconds(call.count(WAIT, MAX_WAIT_SECONDS).orElse(0));
     var migration = find(call);
     if (call.flag(ApiRoute.DRY_RUN)) {
       service(call).finish(migration, Optional.empty(), timeout);
-      return would("migration.finish", migration, migration.policy().title());
+      return dryRunResponse("migration.finish", migration, migration.policy().title());
     }
     finishing.add(migration.id());
     try {
@@ -189,22 +189,22 @@ final class MigrationResources implements ResourceGroup {
     var migration = find(call);
     var cancelled = service(call).cancel(migration, migration.id());
     return call.flag(ApiRoute.DRY_RUN)
-        ? would("migration.cancel", migration, migration.policy().title())
+        ? dryRunResponse("migration.cancel", migration, migration.policy().title())
         : ApiResponse.ok(cancelled);
   }
 
-  private static ApiResponse would(String verb, VolumeMigration migration, String summary) {
+  private static ApiResponse dryRunResponse(String verb, VolumeMigration migration, String summary) {
     return ApiResponse.ok(
-        new RunView(
+        new OperationResultView(
             migration.source().host().text(),
             verb,
             migration.source().name().text(),
-            RunView.Result.WOULD,
+            OperationResultView.Result.DRY_RUN,
             summary,
             List.of()));
   }
 
   private MigrationService service(RequestContext call) throws IOException {
-    return MigrationService.of(CallRequester.context(systems, call), "", "");
+    return MigrationService.of(HttpRequester.context(systems, call), "", "");
   }
 }

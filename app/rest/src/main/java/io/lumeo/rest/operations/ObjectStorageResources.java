@@ -213,6 +213,6 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
   }
 
   private SelectedCluster cluster(RequestContext call) throws StorageSystemException, IOException {
-    return SelectedCluster.of(CallRequester.context(systems, call), call.pathParam("system"));
+    return SelectedCluster.of(HttpRequester.context(systems, call), call.pathParam("system"));
   }
 }

@@ -67,7 +67,7 @@ record PolicyChangeResources(SystemRegistry systems, PolicyResources policies)
   }
 
   private PolicyService service(RequestContext call, @Nullable String system) throws IOException {
-    return new PolicyService(CallRequester.context(systems, call).withHost(Optional.ofNullable(system)));
+    return new PolicyService(HttpRequester.context(systems, call).withHost(Optional.ofNullable(system)));
   }
 
   private static List<StorageAddress> volumes(PolicyRequest wanted) throws StorageException {

@@ -17,9 +17,9 @@ import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.RetentionCalendar;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.JobSchedule;
-import io.lumeo.rest.Page;
+import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.operations.PolicyView.CopyView;
+import io.lumeo.rest.operations.PolicyView.ReplicationView;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
@@ -49,8 +49,8 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
       List.of("title", "enabled", "schedule", "zone", "retention", "selectors");
 
   private static final int RUNS_SHOWN = 10;
-  private static final int USUAL_DAYS = 30;
-  private static final int MOST_DAYS = 400;
+  private static final int DEFAULT_DAYS = 30;
+  private static final int MAX_DAYS = 400;
 
   @Override
   public List<ApiRoute> routes() {
@@ -63,20 +63,20 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
                 "previews a schedule and retention rules",
                 this::preview)
             .readOnly()
-            .consumes(BodyType.one(PreviewRequest.class))
-            .produces(BodyType.one(PreviewView.class)),
+            .consumes(BodyType.one(PolicyPreviewRequest.class))
+            .produces(BodyType.one(PolicyPreviewView.class)),
         ApiRoute.of("GET", POLICY, "returns a policy", call -> ApiResponse.ok(view(call, call.pathParam("policy"))))
             .versionedBy(SETTINGS.toArray(String[]::new))
             .produces(BodyType.one(PolicyView.class)),
         ApiRoute.of(
                 "POST", POLICY + "/run", "runs a policy now", this::run)
             .queryParam(ApiRoute.DRY_RUN, "boolean")
-            .produces(BodyType.many(RunView.class)),
+            .produces(BodyType.many(OperationResultView.class)),
         ApiRoute.of("GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
             .queryParam("policy", "string")
             .queryParam("system", "string")
             .paged()
-            .produces(BodyType.many(RetentionLine.class)),
+            .produces(BodyType.many(RetentionDecisionView.class)),
         ApiRoute.of("GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
             .produces(BodyType.many(GrowthView.class)));
   }
@@ -90,9 +90,9 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   }
 
   PolicyView view(RequestContext call, String id) throws StorageSystemException, IOException {
-    var terms = ResolvedPolicy.of(managed.configuration().policy(id));
-    var status = new PolicyService(CallRequester.context(systems, call)).status(id);
-    var settings = terms.settings();
+    var resolved = ResolvedPolicy.of(managed.configuration().policy(id));
+    var status = new PolicyService(HttpRequester.context(systems, call)).status(id);
+    var settings = resolved.settings();
     var rules = settings.retention();
     return new PolicyView(
         settings.id(),
@@ -111,16 +111,16 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
             rules.last(),
             rules.minimum()),
         settings.volumes().stream().map(VolumeSelector::toString).toList(),
-        selected(terms),
+        selected(resolved),
         status.lastRun(),
-        copies(terms, status),
-        NextRun.of(terms.id(), terms.timetable(), managed.now(), RUNS_SHOWN));
+        copies(resolved, status),
+        NextRun.of(resolved.id(), resolved.timetable(), managed.now(), RUNS_SHOWN));
   }
 
-  private List<String> selected(ResolvedPolicy terms) {
+  private List<String> selected(ResolvedPolicy resolved) {
     var names = new ArrayList<String>();
     for (var seen : managed.inventories()) {
-      terms
+      resolved
           .volumes(seen.system(), seen)
           .forEach(volume -> names.add(seen.system() + ": " + seen.nameOf(volume)));
     }
@@ -128,23 +128,23 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   }
 
   /// Queued ones too, so that the caller sees its request.
-  private List<CopyView> copies(ResolvedPolicy terms, PolicyStatus status) {
-    var views = new ArrayList<CopyView>();
+  private List<ReplicationView> copies(ResolvedPolicy resolved, PolicyStatus status) {
+    var views = new ArrayList<ReplicationView>();
     for (var member : managed.members()) {
-      var standings =
+      var statuses =
           status.copies().stream()
               .filter(copy -> copy.from().equals(member.name()))
-              .collect(Collectors.toMap(CopyStatus::copies, standing -> standing));
+              .collect(Collectors.toMap(CopyStatus::copies, entry -> entry));
       boolean selects =
           member
               .inventory()
-              .filter(inventory -> !terms.volumes(member.name(), inventory).isEmpty())
+              .filter(inventory -> !resolved.volumes(member.name(), inventory).isEmpty())
               .isPresent();
-      for (var copies : terms.settings().copies()) {
-        var begun = standings.get(copies);
+      for (var copies : resolved.settings().copies()) {
+        var begun = statuses.get(copies);
         if (begun != null || selects) {
           views.add(
-              new CopyView(
+              new ReplicationView(
                   member.name(),
                   copies.to(),
                   copies.pool().orElse(null),
@@ -158,11 +158,11 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   // --- preview
 
   private ApiResponse preview(RequestContext call) throws IOException {
-    var wanted = call.body(PreviewRequest.class);
-    var days = wanted.days() == null ? USUAL_DAYS : wanted.days();
-    if (days < 1 || days > MOST_DAYS) {
+    var wanted = call.body(PolicyPreviewRequest.class);
+    var days = wanted.days() == null ? DEFAULT_DAYS : wanted.days();
+    if (days < 1 || days > MAX_DAYS) {
       throw new StorageException.InvalidArgument(
-          "invalid days %d: expected 1 to %d".formatted(days, MOST_DAYS));
+          "invalid days %d: expected 1 to %d".formatted(days, MAX_DAYS));
     }
     try {
       var timetable = timetable(wanted);
@@ -170,7 +170,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
           RetentionCalendar.of(
               timetable, retention(wanted.retention()).withZone(timetable.zone()), managed.now(), days);
       return ApiResponse.ok(
-          new PreviewView(
+          new PolicyPreviewView(
               NextRun.of("preview", timetable, managed.now(), RUNS_SHOWN),
               calendar.days(),
               calendar.truncatedAt()));
@@ -179,7 +179,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
     }
   }
 
-  private static JobSchedule timetable(PreviewRequest wanted) {
+  private static JobSchedule timetable(PolicyPreviewRequest wanted) {
     var jitter = wanted.jitterSeconds() == null ? 0 : wanted.jitterSeconds();
     return new JobSchedule(
         "preview",
@@ -234,8 +234,8 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   // --- manual runs
 
   private ApiResponse run(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
-    var runs = new PolicyRunService(CallRequester.context(systems, call));
-    return ApiResponse.ok(RunView.ofPolicy(runs.run(call.pathParam("policy")).results()));
+    var runs = new PolicyRunService(HttpRequester.context(systems, call));
+    return ApiResponse.ok(OperationResultView.ofPolicy(runs.run(call.pathParam("policy")).results()));
   }
 
   // --- retention
@@ -244,7 +244,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   ///
   /// @param volume the origin's display name
   /// @param policy the owning policy, or null
-  public record RetentionLine(
+  public record RetentionDecisionView(
       String system,
       String volume,
       String snapshot,
@@ -253,8 +253,8 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
       @Nullable String policy,
       boolean keep,
       List<String> reasons) {
-    static RetentionLine of(RetentionExplanation.Line line) {
-      return new RetentionLine(
+    static RetentionDecisionView of(RetentionExplanation.Line line) {
+      return new RetentionDecisionView(
           line.host(),
           line.volume(),
           line.snapshot(),
@@ -266,7 +266,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
     }
 
     /// Sorts by volume, then by creation time.
-    String place() {
+    String sortKey() {
       return String.join(" ", system, volume, String.valueOf(createdAt), uuid);
     }
   }
@@ -274,13 +274,13 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   private ApiResponse retention(RequestContext call) throws StorageSystemException, IOException {
 
     var wanted = call.query("policy");
-    var runs = new PolicyRunService(CallRequester.context(systems, call).withHost(call.query("system")));
+    var runs = new PolicyRunService(HttpRequester.context(systems, call).withHost(call.query("system")));
     var lines =
         runs.retention(wanted.orElse(null)).rows().stream()
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))
-            .map(RetentionLine::of)
+            .map(RetentionDecisionView::of)
             .toList();
-    return Page.of(call, lines, RetentionLine::place, Comparator.naturalOrder());
+    return Paginator.of(call, lines, RetentionDecisionView::sortKey, Comparator.naturalOrder());
   }
 
   // --- growth
@@ -307,7 +307,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
       List<String> hints) {}
 
   private ApiResponse growth(RequestContext call) throws StorageSystemException, IOException {
-    var runs = new PolicyRunService(CallRequester.context(systems, call));
+    var runs = new PolicyRunService(HttpRequester.context(systems, call));
     return ApiResponse.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
   }
 

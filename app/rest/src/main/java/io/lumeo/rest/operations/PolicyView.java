@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// A policy with its volumes and schedule.
 ///
 /// @param title defaults to the ID
-/// @param selects the volume selectors, such as `db*:vg0/pg-* [production]`
+/// @param selectors the volume selectors, such as `db*:vg0/pg-* [production]`
 /// @param volumes the currently selected volumes, such as `db1: vg0/pg-main`
 /// @param lastRun the latest run on any system, or null
 /// @param next the next ten runs
@@ -21,16 +21,16 @@ public record PolicyView(
     String zone,
     long jitterSeconds,
     RetentionView retention,
-    List<String> selects,
+    List<String> selectors,
     List<String> volumes,
     PolicyStatus.@Nullable LastRun lastRun,
-    List<CopyView> copies,
+    List<ReplicationView> copies,
     List<NextRun> next) {
 
   /// The replication status from one system to another.
   ///
   /// @param upTo the time up to which all snapshots are replicated; null if none is
-  public record CopyView(
+  public record ReplicationView(
       String system, String target, @Nullable String pool, @Nullable Instant upTo) {}
 
   /// The number of snapshots that each rule keeps; 0 disables a rule.

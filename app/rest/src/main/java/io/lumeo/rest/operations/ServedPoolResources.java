@@ -8,7 +8,7 @@ import io.lumeo.http.BodyType;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolStatusLineView;
-import io.lumeo.rest.Page;
+import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.server.ServedPoolService;
 import java.io.IOException;
@@ -22,7 +22,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
   private static final String EXPORTS = SystemResources.SYSTEM + "/exports";
 
   /// The default resolution of the allocation map.
-  private static final String USUAL_PARTS = "512";
+  private static final String DEFAULT_PARTS = "512";
 
   @Override
   public List<ApiRoute> routes() {
@@ -43,7 +43,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
                 EXPORTS,
                 "lists the NBD exports",
                 call ->
-                    Page.of(
+                    Paginator.of(
                         call,
                         served.exports(call.pathParam("system")),
                         ExportView::name,
@@ -59,7 +59,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
   }
 
   private ApiResponse allocation(RequestContext call) throws IOException {
-    var parts = call.query("parts").orElse(USUAL_PARTS);
+    var parts = call.query("parts").orElse(DEFAULT_PARTS);
     try {
       return ApiResponse.ok(
           served.allocation(call.pathParam("system"), call.pathParam("pool"), Integer.parseInt(parts)));

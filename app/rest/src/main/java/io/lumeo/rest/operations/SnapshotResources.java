@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
   private static final String BYTES = "application/octet-stream";
-  private static final int LONGEST_PATH = 4095;
+  private static final int MAX_PATH_LENGTH = 4095;
   private final SystemRegistry systems;
 
   /// The volume and target pool of each running copy: two would write to the same partial copy.
@@ -65,7 +65,7 @@ final class SnapshotResources implements ResourceGroup {
 
   @Override
   public List<ApiRoute> routes() {
-    var run = BodyType.one(RunView.class);
+    var run = BodyType.one(OperationResultView.class);
     return List.of(
         ApiRoute.of("POST", SNAPSHOT + "/holds", "places a hold on a snapshot", this::hold)
             .consumes(BodyType.one(HoldRequest.class))
@@ -104,7 +104,7 @@ final class SnapshotResources implements ResourceGroup {
 
   private ApiResponse hold(RequestContext call) throws StorageSystemException, IOException {
     var by = call.body(HoldRequest.class).by();
-    return answer(
+    return toResponse(
         "snapshot.hold",
         new SnapshotService(context(call)).hold(ref(call).address(), by).results());
   }
@@ -112,7 +112,7 @@ final class SnapshotResources implements ResourceGroup {
   private ApiResponse release(RequestContext call) throws StorageSystemException, IOException {
     var report =
         new SnapshotService(context(call)).release(ref(call).address(), call.pathParam("by"), false);
-    return answer("snapshot.release", report.results());
+    return toResponse("snapshot.release", report.results());
   }
 
   private ApiResponse verify(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
@@ -121,27 +121,27 @@ final class SnapshotResources implements ResourceGroup {
             .verify(ref(call).address(), List.of(), Optional.empty())
             .results()
             .getFirst();
-    if (result.status() != OperationResult.Status.DONE && new CallProgress(call).isCancelled()) {
+    if (result.status() != OperationResult.Status.DONE && new HttpProgressAdapter(call).isCancelled()) {
       throw new InterruptedIOException(result.message());
     }
-    return answer("snapshot.verify", List.of(result));
+    return toResponse("snapshot.verify", List.of(result));
   }
 
   private ApiResponse copy(RequestContext call) throws StorageSystemException, IOException {
     var copies = new SnapshotCopyService(context(call), copying);
-    return answer("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
+    return toResponse("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
   }
 
   private ApiResponse compare(RequestContext call) throws StorageSystemException, IOException {
     var copies = new SnapshotCopyService(context(call), copying);
-    return answer("snapshot.compare", copies.compare(ref(call), destination(call)).results());
+    return toResponse("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
   private ApiResponse download(RequestContext call) throws StorageSystemException, IOException {
     var path = call.body(DownloadRequest.class).path();
-    if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
+    if (path.isEmpty() || path.length() > MAX_PATH_LENGTH || !UTF_8.newEncoder().canEncode(path)) {
       throw new StorageException.InvalidArgument(
           "invalid 'path': expected a file path such as /etc/fstab");
     }
@@ -176,10 +176,10 @@ final class SnapshotResources implements ResourceGroup {
   }
 
   private ServiceContext context(RequestContext call) throws IOException {
-    return CallRequester.context(systems, call);
+    return HttpRequester.context(systems, call);
   }
 
-  private static ApiResponse answer(String verb, List<OperationResult> results) {
-    return ApiResponse.ok(RunView.of(verb, results.getFirst()));
+  private static ApiResponse toResponse(String verb, List<OperationResult> results) {
+    return ApiResponse.ok(OperationResultView.of(verb, results.getFirst()));
   }
 }

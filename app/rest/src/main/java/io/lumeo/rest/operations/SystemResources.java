@@ -5,7 +5,7 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
-import io.lumeo.rest.Page;
+import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
@@ -38,7 +38,7 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
   /// The settable fields of a volume or snapshot.
   private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
 
-  private static final String[] NARROWED = {
+  private static final String[] FILTER_FIELDS = {
     "kind", "pool", "origin", "originUuid", "policy", "tags"
   };
 
@@ -58,10 +58,10 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
                 call -> ApiResponse.ok(view(systems.member(call.pathParam("system")))))
             .produces(BodyType.one(SystemView.class)),
         ApiRoute.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
-            .produces(BodyType.many(PoolView.class)),
+            .produces(BodyType.many(StoragePoolView.class)),
         ApiRoute.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
             .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
-            .produces(BodyType.one(PoolView.class)),
+            .produces(BodyType.one(StoragePoolView.class)),
         list(SYSTEM + "/volumes", "lists the volumes", false),
         one(SYSTEM + "/volumes/{volume}", "returns a volume"),
         explanation(SYSTEM + "/volumes/{volume}"),
@@ -86,7 +86,7 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
   private ApiRoute list(String template, String summary, boolean snapshots) {
     return ApiRoute.of("GET", template, summary, call -> volumes(call, snapshots))
         .paged()
-        .filterableBy(NARROWED)
+        .filterableBy(FILTER_FIELDS)
         .produces(BodyType.many(VolumeView.class));
   }
 
@@ -108,7 +108,7 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
   }
 
   private ApiResponse explain(RequestContext call) throws StorageSystemException, IOException {
-    return ApiResponse.ok(new VolumeService(CallRequester.context(systems, call)).explain(ref(call)));
+    return ApiResponse.ok(new VolumeService(HttpRequester.context(systems, call)).explain(ref(call)));
   }
 
   private ApiResponse pools(RequestContext call) throws IOException {
@@ -116,15 +116,15 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
     return ApiResponse.ok(
         member
             .inventory()
-            .map(seen -> PoolView.of(seen, systems.statuses(), member.commandTarget()))
+            .map(inventory -> StoragePoolView.of(inventory, systems.statuses(), member.commandTarget()))
             .orElse(List.of()));
   }
 
   private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.requireInventory();
-    var pool = new VolumeNameResolver(seen).pool(call.pathParam("pool"));
-    return ApiResponse.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
+    var inventory = member.requireInventory();
+    var pool = new VolumeNameResolver(inventory).pool(call.pathParam("pool"));
+    return ApiResponse.ok(StoragePoolView.of(inventory, pool, systems.statuses(), member.commandTarget()));
   }
 
   private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
@@ -132,24 +132,24 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
     var views =
         member
             .inventory()
-            .map(seen ->
-                seen.volumes().stream()
+            .map(inventory ->
+                inventory.volumes().stream()
                     .filter(volume ->
                         volume.isSnapshot() == snapshots && !VolumeNameResolver.isTrashed(volume))
                     .map(
                         VolumeView.in(
-                            seen,
+                            inventory,
                             systems.statuses(),
                             member.commandTarget(),
-                            systems.counts(member, seen)))
+                            systems.counts(member, inventory)))
                     .toList())
             .orElse(List.of());
     // Two groups of a host may have one name; only then is the uuid part of the position.
     var paths =
         views.stream().collect(Collectors.groupingBy(VolumeView::path, Collectors.counting()));
-    return Page.of(
+    return Paginator.of(
         call,
-        Page.narrowed(call, views, NARROWED),
+        Paginator.filter(call, views, FILTER_FIELDS),
         view ->
             paths.getOrDefault(view.path(), 0L) > 1 ? view.path() + " " + view.uuid() : view.path(),
         Comparator.naturalOrder());
@@ -157,14 +157,14 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
 
   private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.requireInventory();
-    var volume = ref(call).resolve(new VolumeNameResolver(seen));
+    var inventory = member.requireInventory();
+    var volume = ref(call).resolve(new VolumeNameResolver(inventory));
     var counts =
         call.flag(USAGE)
-            ? systems.count(member, seen, Set.of(volume.uuid()), new CallProgress(call))
-            : systems.counts(member, seen);
+            ? systems.count(member, inventory, Set.of(volume.uuid()), new HttpProgressAdapter(call))
+            : systems.counts(member, inventory);
     return ApiResponse.ok(
-        VolumeView.in(seen, systems.statuses(), member.commandTarget(), counts).apply(volume));
+        VolumeView.in(inventory, systems.statuses(), member.commandTarget(), counts).apply(volume));
   }
 
   private ApiResponse trash(RequestContext call) throws IOException {
@@ -172,19 +172,19 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
     var views =
         member
             .inventory()
-            .map(seen -> TrashView.of(seen, systems.counts(member, seen)))
+            .map(inventory -> TrashView.of(inventory, systems.counts(member, inventory)))
             .orElse(List.of());
-    return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
+    return Paginator.of(call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
   private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
     var member = systems.member(call.pathParam("system"));
-    var seen = member.requireInventory();
+    var inventory = member.requireInventory();
     var wanted = call.body(UsageRequest.class).volumes();
-    var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
+    var uuids = wanted.isEmpty() ? inventory.volumes().stream().map(Volume::uuid).toList() : wanted;
     var bytes = new TreeMap<String, Long>();
     systems
-        .count(member, seen, Set.copyOf(uuids), new CallProgress(call))
+        .count(member, inventory, Set.copyOf(uuids), new HttpProgressAdapter(call))
         .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
     return ApiResponse.ok(new UsageView(bytes));
   }
@@ -193,9 +193,9 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
 
   /// Each page starts at the byte offset where the previous one ended.
   private ApiResponse changes(RequestContext call) throws StorageSystemException, IOException {
-    var snapshots = new SnapshotService(CallRequester.context(systems, call));
+    var snapshots = new SnapshotService(HttpRequester.context(systems, call));
     var since = call.query("since").orElse(null);
-    return Page.read(
+    return Paginator.read(
         call,
         change -> Long.toString(change.end()),
         (after, limit) -> snapshots.changes(ref(call).address(), since, position(after), limit));

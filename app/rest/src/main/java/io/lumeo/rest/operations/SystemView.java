@@ -17,24 +17,24 @@ import org.jspecify.annotations.Nullable;
 /// A summary of a system.
 ///
 /// @param kind the configured kind, such as `lvm` or `pool`
-/// @param where its directory or SSH destination; `this machine` for local LVM
+/// @param location its directory or SSH destination; `this machine` for local LVM
 /// @param commandOptions the options that a command on the server needs to resolve its name
 /// @param status the worst of its pools, volumes and alerts; at least a warning while it is
 ///     unreachable
 /// @param served whether it is the served pool, which has exports and details
 /// @param problem the poll error or a staleness warning, or null
-/// @param lookedAt when it last responded, or null
+/// @param lastSeenAt when it last responded, or null
 /// @param sizeBytes the usable space of its volume groups and standalone pools
 public record SystemView(
     String name,
     String kind,
-    String where,
+    String location,
     List<String> commandOptions,
     boolean served,
     State state,
     DisplayStatus status,
     @Nullable String problem,
-    @Nullable Instant lookedAt,
+    @Nullable Instant lastSeenAt,
     int pools,
     int volumes,
     int snapshots,

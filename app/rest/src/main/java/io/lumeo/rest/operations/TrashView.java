@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// A volume or snapshot in the trash.
 ///
 /// @param name its name in the trash
-/// @param was its name before deletion
+/// @param originalName its name before deletion
 /// @param pool its pool's name
 /// @param until when it may be purged; null if unknown
 /// @param exclusiveBytes the space that purging it alone would free, as last computed; or null
 /// @param countedAt when that was computed, or null
 public record TrashView(
     String name,
-    String was,
+    String originalName,
     String uuid,
     Volume.Kind kind,
     String pool,

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
 /// @param healthReason the problem, or empty
 /// @param status the worst of its health and alerts
 /// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
-/// @param isOurs whether a policy created it
+/// @param isManaged whether a policy created it
 /// @param policy that policy's ID, or null
-/// @param held the names of its holds
+/// @param holders the names of its holds
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
 /// @param isDivergedCopy whether it is a copy that differs from its source
 /// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
@@ -76,9 +76,9 @@ public record VolumeView(
     String healthReason,
     DisplayStatus status,
     @Nullable UsageThresholds thresholds,
-    boolean isOurs,
+    boolean isManaged,
     @Nullable String policy,
-    List<String> held,
+    List<String> holders,
     boolean isOpen,
     boolean isReadOnly,
     boolean isIncompleteCopy,

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.BackupLocation;
 import io.lumeo.cluster.node.MasterStateExporter;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ClusterExportMasterCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "TARGET",
@@ -51,7 +51,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
       description = "Make this master the only member after the restore.")
   private boolean singleMaster;
 
-  public ClusterExportMasterCommand(ProcessEnvironment environment, Console console) {
+  public ClusterExportMasterCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
   }

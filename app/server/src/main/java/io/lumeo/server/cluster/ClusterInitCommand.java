@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
           + " token'. Read access to DIR gives full control of the cluster."
     })
 public final class ClusterInitCommand implements Callable<Integer> {
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "DIR",
@@ -39,7 +39,7 @@ public final class ClusterInitCommand implements Callable<Integer> {
               + " locally; move it to its machine.")
   private List<Path> files = new ArrayList<>();
 
-  public ClusterInitCommand(Console console) {
+  public ClusterInitCommand(CliConsole console) {
     this.console = console;
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo cluster join`: gets an administrator's credentials on another machine.
 @Command(footer = {"", "It reads a token of 'lumeo cluster token admin' from standard input."})
 public final class ClusterJoinCommand implements Callable<Integer> {
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "DIR",
@@ -38,7 +38,7 @@ public final class ClusterJoinCommand implements Callable<Integer> {
       description = "Administrator name in the certificate (default: admin).")
   private String name = "admin";
 
-  public ClusterJoinCommand(Console console) {
+  public ClusterJoinCommand(CliConsole console) {
     this.console = console;
   }
 

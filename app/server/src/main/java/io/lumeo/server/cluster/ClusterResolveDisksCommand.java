@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.DiskRollbackResolver;
@@ -30,12 +30,12 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
         description = "Move the old data aside, and refill the disks from other datanodes.")
     boolean setAside;
 
-    Resolution decision() {
+    Resolution resolution() {
       return accept && !setAside ? Resolution.ACCEPT : Resolution.SET_ASIDE;
     }
   }
 
-  private final Console console;
+  private final CliConsole console;
 
   @Option(
       names = {"-config", "--config"},
@@ -47,14 +47,14 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
   @ArgGroup(multiplicity = "1")
   private Choice choice = new Choice();
 
-  public ClusterResolveDisksCommand(Console console) {
+  public ClusterResolveDisksCommand(CliConsole console) {
     this.console = console;
   }
 
   @Override
   public Integer call() throws IOException {
     var node = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
-    var resolved = DiskRollbackResolver.resolve(node, choice.decision());
+    var resolved = DiskRollbackResolver.resolve(node, choice.resolution());
     for (var disk : resolved) {
       console.print(
           disk.keptIn() == null

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cluster.backup.BackupLocation;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ClusterRestoreDataCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "BACKUP",
@@ -42,7 +42,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
   @Option(names = "--all", description = "Restore all extents, not only those that this datanode held.")
   private boolean all;
 
-  public ClusterRestoreDataCommand(ProcessEnvironment environment, Console console) {
+  public ClusterRestoreDataCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.server.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.BackupLocation;
 import io.lumeo.cluster.node.MasterBackupInstaller;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
 
   @Parameters(
       paramLabel = "BACKUP",
@@ -38,7 +38,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
       description = "The configuration of the master.")
   private Path file = Path.of("");
 
-  public ClusterRestoreMasterCommand(ProcessEnvironment environment, Console console) {
+  public ClusterRestoreMasterCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
   }

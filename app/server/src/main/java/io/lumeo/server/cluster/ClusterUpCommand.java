@@ -2,7 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -12,9 +12,9 @@ import io.lumeo.cluster.node.PortChecker;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.server.LogFile;
-import io.lumeo.server.Operations;
-import io.lumeo.server.Server;
+import io.lumeo.server.ServerLogFile;
+import io.lumeo.server.ManagementRuntime;
+import io.lumeo.server.LumeoServer;
 import io.lumeo.server.ServerOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.ConfigurationFile;
@@ -51,7 +51,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final ProcessEnvironment environment;
-  private final Console console;
+  private final CliConsole console;
   private final StopSignal stop;
 
   @Parameters(
@@ -78,7 +78,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
       description = "Delay before a stopped node is restarted (default: 20s).")
   private Duration restartAfter = Duration.ofSeconds(20);
 
-  public ClusterUpCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+  public ClusterUpCommand(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     this.environment = environment;
     this.console = console;
     this.stop = stop;
@@ -88,7 +88,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var dir = new ClusterAdminDirectory(directory);
     try (var _ = DirectoryLock.acquire(dir.path());
-        var log = LogFile.begin(directory)) {
+        var log = ServerLogFile.begin(directory)) {
       boolean isNew = !dir.isInitialized();
       var cluster =
           isNew
@@ -96,7 +96,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
               : LocalCluster.open(dir);
       log.open();
       stop.arm();
-      try (var nodes = new NodeProcesses(cluster, console, restartAfter)) {
+      try (var nodes = new NodeProcessSupervisor(cluster, console, restartAfter)) {
         nodes.startAll();
         serve(cluster, nodes, isNew);
         console.print("stopping: gateways, then datanodes, then masters\n");
@@ -107,37 +107,37 @@ public final class ClusterUpCommand implements Callable<Integer> {
   }
 
   /// Returns when it is asked to stop.
-  private void serve(LocalCluster cluster, NodeProcesses nodes, boolean isNew) throws IOException {
+  private void serve(LocalCluster cluster, NodeProcessSupervisor nodes, boolean isNew) throws IOException {
     var file = cluster.directory().configuration();
     var configuration = new ConfigurationFile(file).read();
-    Operations.Opening operations =
-        pool -> Optional.of(Operations.open(file, configuration, environment, pool));
-    try (var server = Server.start(cluster.directory().path(), restAddress(cluster), operations);
-        var _ = HeapTrimmer.start(Server.HEAP_WATCHED_EVERY)) {
+    ManagementRuntime.Factory operations =
+        pool -> Optional.of(ManagementRuntime.open(file, configuration, environment, pool));
+    try (var server = LumeoServer.start(cluster.directory().path(), restAddress(cluster), operations);
+        var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       if (!awaitReady(cluster, nodes)) {
         return;
       }
       var volume = firstVolume(cluster);
       server.warnings().forEach(console::warn);
       console.print(
-          new ClusterBanner(cluster, nodes, server, directory, console.command())
+          new ClusterStartupBanner(cluster, nodes, server, directory, console.command())
               .text(isNew, volume, restartAfter));
       nodes.supervise();
-      server.begin();
+      server.startManagement();
       stop.await();
     }
   }
 
   /// False if it was asked to stop meanwhile.
-  private boolean awaitReady(LocalCluster cluster, NodeProcesses nodes) throws IOException {
+  private boolean awaitReady(LocalCluster cluster, NodeProcessSupervisor nodes) throws IOException {
     try {
-      cluster.awaitReady(START_TIMEOUT, () -> !stop.isRequested() && nodes.allRun());
+      cluster.awaitReady(START_TIMEOUT, () -> !stop.isRequested() && nodes.allRunning());
       return true;
     } catch (StorageException.Failed notReady) {
       if (stop.isRequested()) {
         return false;
       }
-      nodes.requireAllRun();
+      nodes.requireAllRunning();
       throw notReady;
     }
   }
@@ -145,7 +145,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   /// The first volume has a replica beside the first gateway, which reads from that one.
   private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
     try (var admin = AdminClient.open(cluster.directory().credentials())) {
-      if (ask(admin, LIST).sequence() == 0) { // also if the first start was interrupted
+      if (call(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =
             new ClusterVolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
@@ -156,16 +156,16 @@ public final class ClusterUpCommand implements Callable<Integer> {
                 ServerOptions.FIRST_VOLUME_BYTES,
                 options,
                 new TreeSet<>());
-        ask(admin, new AdminRequest.Submit(uuid, create));
+        call(admin, new AdminRequest.Submit(uuid, create));
       }
-      return ask(admin, LIST).volumes().stream()
+      return call(admin, LIST).volumes().stream()
           .filter(volume -> !volume.snapshot() && !volume.trashed())
           .min(Comparator.comparing(VolumeInfo::createdAt))
           .map(VolumeInfo::name);
     }
   }
 
-  private static <R extends Record> R ask(AdminClient admin, AdminRequest<R> request)
+  private static <R extends Record> R call(AdminClient admin, AdminRequest<R> request)
       throws IOException {
     return admin.call(request, Duration.ofSeconds(15), START_TIMEOUT);
   }

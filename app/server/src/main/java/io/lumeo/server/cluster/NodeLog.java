@@ -3,7 +3,7 @@ package io.lumeo.server.cluster;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.server.LogLine;
+import io.lumeo.server.JsonLogEncoder;
 import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public final class NodeLog implements Closeable {
         new StringBuilder(
             line(
                 event.getInstant(),
-                LogLine.level(event.getLevel()),
+                JsonLogEncoder.level(event.getLevel()),
                 logger.substring(logger.lastIndexOf('.') + 1)
                     + ": "
                     + event.getFormattedMessage()));

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.pool;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.server.PoolExports;
+import io.lumeo.server.PoolNbdExports;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -29,7 +29,7 @@ final class ServedPool implements ServedVolumes {
     this.socket = socket;
     this.volumes = ThinVolumeManager.create(files, format);
     this.server =
-        NbdServer.builder(new PoolExports(volumes))
+        NbdServer.builder(new PoolNbdExports(volumes))
             .listen(UnixDomainSocketAddress.of(socket))
             .start();
   }

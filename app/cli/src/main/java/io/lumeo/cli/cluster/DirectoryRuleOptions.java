@@ -1,0 +1,76 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.DurationConverter;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
+import io.lumeo.service.cluster.DirectoryRuleRequest;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The options of `lumeo client rule`.
+final class DirectoryRuleOptions extends ClusterOptions {
+  /// Parses a duration or `forever`.
+  static final class RetentionConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.equals("forever") ? DirectoryRule.FOREVER : new DurationConverter().convert(text);
+    }
+  }
+
+  @Parameters(paramLabel = "DIRECTORY", description = "Directory with a trailing slash, such as logs/; / for all files.")
+  String directory = "";
+
+  @Option(
+      names = "--keep-versions",
+      paramLabel = "TIME",
+      converter = RetentionConverter.class,
+      description = "Retention of replaced versions: 0s, 30d, forever.")
+  @Nullable Duration keepVersions;
+
+  @Option(
+      names = "--keep-trash",
+      paramLabel = "TIME",
+      converter = RetentionConverter.class,
+      description = "Retention of deleted files.")
+  @Nullable Duration keepTrash;
+
+  @Option(names = "--replicas", paramLabel = "N", description = "Number of replicas: 1 to 3.")
+  @Nullable Integer replicas;
+
+  @Option(
+      names = "--erasure-coding",
+      paramLabel = "K+M",
+      description = "Use K data and M parity fragments, such as 6+3, or none.")
+  @Nullable String erasureCoding;
+
+  @Option(
+      names = "--erasure-coding-after",
+      paramLabel = "TIME",
+      description = "Delay before a full segment is erasure-coded (initially 0s).")
+  @Nullable Duration erasureCodingAfter;
+
+  @Option(
+      names = "--erasure-coding-min-size",
+      paramLabel = "SIZE",
+      description = "Keep smaller files replicated (initially 0).")
+  @Nullable ByteSize erasureCodingMinSize;
+
+  @Option(names = "--remove", description = "Remove the rule, and inherit the parent directory's.")
+  boolean remove;
+
+  @Option(names = "--prefix", description = "Treat DIRECTORY as a path prefix, such as logs/2026-.")
+  boolean anyPrefix;
+
+  DirectoryRuleRequest request() {
+    var minBytes = erasureCodingMinSize == null ? null : erasureCodingMinSize.bytes();
+    return new DirectoryRuleRequest(
+        directory,
+        anyPrefix,
+        remove,
+        new DirectoryRuleUpdate(keepVersions, keepTrash, replicas, erasureCoding, erasureCodingAfter, minBytes));
+  }
+}

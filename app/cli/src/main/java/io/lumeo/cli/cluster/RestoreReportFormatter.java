@@ -1,0 +1,83 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.cluster.ClusterRecoveryService;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+
+/// Formats the report of a metadata restore.
+final class RestoreReportFormatter {
+  private static final List<Column<RestoreReport.ChangedVolume>> VOLUMES =
+      List.of(
+          Column.text("VOLUME", RestoreReport.ChangedVolume::name),
+          Column.number("NEWER EXTENTS", RestoreReport.ChangedVolume::newerExtents),
+          Column.number("MISSING EXTENTS", RestoreReport.ChangedVolume::missingExtents));
+
+  private static final List<Column<RestoreReport.OrphanGroup>> ORPHANS =
+      List.of(
+          Column.text("ORPHAN", RestoreReport.OrphanGroup::id),
+          Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
+          Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
+          Column.text("DESCRIPTION", ClusterRecoveryService::describeOrphan));
+
+  private RestoreReportFormatter() {}
+
+  /// Describes the remaining work; empty when the restore has finished.
+  static Optional<String> remaining(RestoreReport report) {
+    if (report.finishedAt() != null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        report.waitReasons().isEmpty()
+            ? "%d datanodes have reported their replicas".formatted(report.reportedDatanodes().size())
+            : "waiting: " + String.join("; ", report.waitReasons()));
+  }
+
+  static void print(RestoreReport report, ResultPrinter printer) {
+    var finishedAt = report.finishedAt();
+    if (finishedAt == null) {
+      printer.line(remaining(report).orElseThrow());
+      return;
+    }
+    printer.line("the masters were restored at " + finishedAt.truncatedTo(ChronoUnit.SECONDS));
+    var volumes = report.volumes().stream().filter(it -> !FileSegment.isHidden(it.name())).toList();
+    if (!volumes.isEmpty()) {
+      printer.table(volumes, VOLUMES);
+    }
+    if (report.volumes().stream().anyMatch(volume -> volume.missingExtents() > 0)) {
+      printer.line(
+          "volumes with missing extents were deleted or rolled back after the backup, or"
+              + " have lost their datanodes");
+    }
+    if (!report.heldSegments().isEmpty()) {
+      printer.line(
+          "segments kept because they may contain files newer than the backup: "
+              + String.join(" ", report.heldSegments()));
+    }
+    report.missingFiles().forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
+    if (!report.orphans().isEmpty()) {
+      printer.table(report.orphans(), ORPHANS);
+      printer.line("orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+    }
+    if (!report.heldSegments().isEmpty() || !report.orphans().isEmpty()) {
+      printer.line("'lumeo cluster recover-files' recovers the files that were uploaded or moved");
+    }
+    for (var node : report.staleDatanodes()) {
+      printer.line(
+          ("%s missed the restore and is excluded; restore again, or wipe it with 'lumeo"
+              + " cluster discard'")
+              .formatted(node));
+    }
+    if (!report.suspendedKeys().isEmpty()) {
+      printer.line(
+          ("%d S3 access keys are suspended because they may have been revoked after the"
+              + " backup; see 'lumeo access-key list', and confirm or revoke each")
+              .formatted(report.suspendedKeys().size()));
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.lumeo.cli.lvm;
+
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.service.pool.VolumeGroupService;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo lvm maintain`: routine LVM maintenance.
+@Command(
+    name = "maintain",
+    description = "Run the maintenance that 'lumeo doctor' recommends.",
+    synopsisSubcommandLabel = "COMMAND")
+final class LvmMaintenanceCommands {
+  private final LvmCliSession session;
+
+  LvmMaintenanceCommands(LvmCliSession session) {
+    this.session = session;
+  }
+
+  @Command(name = "backup", description = "Refresh LVM's backup of a volume group's metadata.")
+  int backup(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.BACKUP));
+  }
+
+  @Command(
+      name = "metadata",
+      description = "Rewrite outdated or damaged copies of a volume group's metadata.")
+  int metadata(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(
+        options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.METADATA));
+  }
+
+  @Command(name = "resize", description = "Resize physical volumes whose devices have grown.")
+  int resize(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.RESIZE));
+  }
+
+  @Command(name = "monitor", description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
+  int monitor(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onGroup(options, name, VolumeGroupService::monitor);
+  }
+
+  @Command(
+      name = "autoactivate",
+      description = "Activate a volume automatically with its volume group.")
+  int autoactivate(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
+      throws StorageSystemException, IOException {
+    return session.onVolume(
+        options, name, (volumes, at) -> volumes.autoActivate(VolumeLookup.any(at)));
+  }
+}

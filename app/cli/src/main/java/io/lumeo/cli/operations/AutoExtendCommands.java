@@ -1,0 +1,46 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.runs.GrowthExplanation;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.service.policy.MaintenanceService;
+import io.lumeo.service.policy.PolicyRunService;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/// `lumeo grow`: explains and runs the auto-extend rules.
+@Command(name = "grow", synopsisSubcommandLabel = "COMMAND")
+record AutoExtendCommands(CliSession session) {
+  private static final List<Column<GrowthExplanation>> COLUMNS =
+      List.of(
+          Column.text("HOST", GrowthExplanation::host),
+          Column.text("OBJECT", GrowthExplanation::object),
+          Column.text("DECISION", GrowthExplanation::decision),
+          Column.text("REASON", GrowthExplanation::reason));
+
+  @Command(
+      name = "explain",
+      description = "Explain the current decision of each auto-extend rule.")
+  int explain(@Mixin HostOptions options) throws StorageSystemException, IOException {
+    var growth = new PolicyRunService(session.context(options)).growth();
+    session
+        .printer(options)
+        .list(growth.rows().stream().map(PolicyRunService.GrowthStatus::explanation).toList(), COLUMNS);
+    return ExitCode.overall(growth);
+  }
+
+  @Command(
+      name = "run",
+      description = {
+        "Apply the auto-extend rules now.",
+        "The agent does this after every poll."
+      })
+  int run(@Mixin ManualRunOptions options) throws IOException, InterruptedException {
+    return session.print(options, new MaintenanceService(session.context(options)).grow());
+  }
+}

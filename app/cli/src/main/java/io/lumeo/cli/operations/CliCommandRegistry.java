@@ -1,0 +1,140 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.MonitoringListener;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.cli.cluster.AccessKeyCommands;
+import io.lumeo.cli.cluster.ClusterFileCommands;
+import io.lumeo.cli.cluster.ClusterCommands;
+import io.lumeo.cli.cluster.UpgradeCommand;
+import io.lumeo.cli.lvm.LvmCommands;
+import io.lumeo.cli.pools.NativePoolCommands;
+import io.lumeo.cli.storage.StorageCommands;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Wires every command but those of the server to a process's environment.
+
+public final class CliCommandRegistry {
+  private CliCommandRegistry() {}
+
+  /// Returns the command definitions.
+  ///
+  /// @param monitoring creates the agent's monitoring
+  public static List<SubcommandDefinition> entries(
+      ProcessEnvironment environment,
+      CliConsole console,
+      StopSignal stop,
+      MonitoringListener.Factory monitoring) {
+    var session = new CliSession(environment, console, stop);
+
+    return Stream.of(
+            StorageCommands.entries(session),
+            NativePoolCommands.entries(session),
+            ClusterCommands.entries(session),
+            ClusterFileCommands.entries(session),
+            List.of(UpgradeCommand.entry(session), LvmCommands.entry(session)),
+            List.of(AccessKeyCommands.entry(session)),
+            operations(session, monitoring))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<SubcommandDefinition> operations(CliSession session, MonitoringListener.Factory monitoring) {
+    return List.of(
+        new SubcommandDefinition(
+            "doctor",
+            "Check a host for problems and suggest fixes.",
+            () -> new DoctorCommand(session)),
+        new SubcommandDefinition(
+            "agent",
+            "Run policies and monitoring for the configured hosts.",
+            () -> new AgentCommand(session, monitoring)),
+        new SubcommandDefinition(
+            "helper",
+            "Run the root helper that executes LVM commands for the server.",
+            () -> new RootHelperCommand(session)),
+        new SubcommandDefinition(
+            "config",
+            "Validate, apply and roll back the configuration.",
+            () -> new ConfigurationCommands(session)),
+        new SubcommandDefinition(
+            "policy",
+            "Schedule snapshots and their retention.",
+            () -> new PolicyCommands(session)),
+        new SubcommandDefinition(
+            "retention",
+            "Explain which snapshots are kept, and why.",
+            () -> new RetentionCommands(session)),
+        new SubcommandDefinition(
+            "grow", "Explain and run the auto-extend rules.", () -> new AutoExtendCommands(session)),
+        new SubcommandDefinition(
+            "trim",
+            "Run the configured trims to return unused space to pools.",
+            () -> new TrimCommand(session)),
+        new SubcommandDefinition(
+            "snapshot verify",
+            "Verify that a snapshot is readable.",
+            () -> new SnapshotVerifyCommand(session)),
+        new SubcommandDefinition(
+            "snapshot restore",
+            "Restore files or a volume from a snapshot.",
+            () -> new SnapshotRestoreCommand(session)),
+        new SubcommandDefinition(
+            "snapshot copy",
+            "Copy a snapshot incrementally to a directory, a host or S3.",
+            () -> new SnapshotCopyCommand(session)),
+        new SubcommandDefinition(
+            "snapshot compare",
+            "Compare copies with their source snapshots, reading all data.",
+            () -> new SnapshotCompareCommand(session)),
+        new SubcommandDefinition(
+            "volume copy",
+            "Snapshot a volume and copy it to a directory, a host or S3.",
+            () -> new SnapshotCopyCommand(session)),
+        new SubcommandDefinition(
+            "migration",
+            "Move a volume to another pool or system while it is in use.",
+            () -> new MigrationCommands(session)),
+        new SubcommandDefinition(
+            "bucket",
+            "List, verify and delete the backups in an S3 bucket.",
+            () -> new BucketBackupCommands(session)),
+        new SubcommandDefinition(
+            "snapshot hold",
+            "Protect a snapshot from deletion.",
+            () -> new SnapshotHoldCommand(session, true)),
+        new SubcommandDefinition(
+            "snapshot prune",
+            "Delete the snapshots that retention no longer keeps.",
+            () -> new SnapshotPruneCommand(session)),
+        new SubcommandDefinition("snapshot release", "Release a hold.", () -> new SnapshotHoldCommand(session, false)),
+        new SubcommandDefinition(
+            "alerts",
+            "List and silence alerts, and test notification channels.",
+            () -> new AlertCommands(session)),
+        new SubcommandDefinition(
+            "forecast",
+            "Predict when pools and volumes will be full.",
+            () -> new ForecastCommand(session)),
+        new SubcommandDefinition(
+            "report",
+            "Generate an HTML or Markdown report of all hosts.",
+            () -> new ReportCommand(session)),
+        new SubcommandDefinition(
+            "tune",
+            "Benchmark chunk sizes, snapshot overhead and volume layouts.",
+            () -> new TuneCommands(session)),
+        new SubcommandDefinition(
+            "state",
+            "Back up and restore Lumeo's state database.",
+            () -> new StateBackupCommands(session)),
+        new SubcommandDefinition(
+            "audit",
+            "Search and verify the audit log.",
+            () -> new AuditCommands(session)));
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.cli.CliSession;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.backup.BackupService;
+import io.lumeo.service.backup.CopyReport;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system or a
+/// bucket.
+@Command(
+    name = "copy",
+    footer = {
+      "",
+      "If ADDRESS is a volume, a snapshot is taken first, and kept.",
+      "Only the changes since the last copied snapshot are transferred. That snapshot is"
+          + " held until the next copy, or until 'lumeo snapshot release'. Repeat the command to"
+          + " resume an interrupted copy.",
+      "A bucket receives only the chunks that it lacks, and needs no hold. To restore a"
+          + " backup, use s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
+    })
+final class SnapshotCopyCommand extends AbstractSnapshotCommand {
+
+  @Parameters(
+      index = "1",
+      paramLabel = "TARGET",
+      description =
+          "Directory (a pool is created if needed), configured system, s3://BUCKET/PREFIX,"
+              + " or a thin pool over SSH: HOST:[GROUP/POOL].")
+  private String target = "";
+
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "Name of the copy (default: the snapshot's name).")
+  private @Nullable String name;
+
+  SnapshotCopyCommand(CliSession session) {
+    super(session);
+  }
+
+  @Override
+  public Integer call() throws StorageSystemException, IOException {
+    var report = new BackupService(context(false)).copy(address(), target, name);
+    if (report.source() == null) {
+      return session.print(options, report.results());
+    }
+    return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));
+  }
+
+  private List<String> restoreHints(CopyReport.CopyLocation copy) {
+    var address = copy.address().toString();
+    var back = command("as a snapshot on the source", "copy", address, copy.sourcePool());
+    if (copy.inBucket()) {
+      return List.of("To restore:", back);
+    }
+    return List.of(
+        "To restore:",
+        command("a file", "restore", address, "--file", "PATH"),
+        command("as a volume on the target", "restore", address, "--to", "NAME"),
+        back);
+  }
+
+  private String command(String comment, String... arguments) {
+    return Stream.concat(Stream.of(arguments), options.selector().hostArguments("").stream())
+        .map(HumanFormat::shellQuote)
+        .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
+  }
+}

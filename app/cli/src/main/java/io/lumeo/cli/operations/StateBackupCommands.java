@@ -1,0 +1,62 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.service.config.StateService;
+import java.io.IOException;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo state`: backs up and restores the state database.
+@Command(
+    name = "state",
+    synopsisSubcommandLabel = "COMMAND",
+    footer = {
+      "",
+      "The state consists of the configuration and its history, samples, forecasts, runs,"
+          + " alerts, accounts and the audit log. It does not include volume data or external"
+          + " secret files."
+    })
+record StateBackupCommands(CliSession session) {
+
+  @Command(
+      name = "backup",
+      description = "Back up the state to a new file, without stopping the server.")
+  void backup(
+      @Mixin ConfigurationOptions options,
+      @Parameters(paramLabel = "FILE", description = "Archive to create.") Path file)
+      throws IOException {
+    var backup = new StateService(session.context(options)).backUp(file);
+    session
+        .printer(options)
+        .done(
+            "%d files backed up to %s, %s".formatted(backup.files(), file, ByteSize.format(backup.sizeBytes())),
+            backup);
+  }
+
+  @Command(
+      name = "restore",
+      description = {
+        "Restore the state from a backup.",
+        "Stop the agent and the server first. The current files are renamed, not deleted."
+      })
+  void restore(
+      @Mixin ConfigurationOptions options,
+      @Option(
+              names = "--keep-configuration",
+              description =
+                  "Keep the current configuration and restore into its database, for"
+                      + " example to move to PostgreSQL.")
+          boolean keep,
+      @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
+      @Parameters(paramLabel = "FILE", description = "The archive.") Path file)
+      throws IOException {
+    var done = new StateService(session.context(options, yes)).restore(file, keep);
+    var aside = done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
+    session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);
+  }
+}

@@ -1,0 +1,22 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.storage.naming.StorageAddress;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The address that `volume mount` and `volume umount` take.
+final class MountSourceOptions {
+
+  @Parameters(
+      index = "0",
+      paramLabel = "NAME",
+      description =
+          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster.")
+  StorageAddress address = new StorageAddress("", "");
+
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
+  @Nullable Path configuration;
+}

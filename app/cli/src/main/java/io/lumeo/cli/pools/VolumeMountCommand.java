@@ -1,0 +1,87 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.service.mount.MountService;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo volume mount`: mounts a volume of a served pool, or of a cluster through a gateway.
+
+@Command(
+    name = "mount",
+    description = {
+      "--fs formats the volume only if it is blank. Snapshots are mounted read-only.",
+      "Mounts are nosuid and nodev. Mounting from another user's pool requires confirmation."
+    })
+final class VolumeMountCommand implements Callable<Integer> {
+  private final CliSession session;
+
+  @Mixin private PoolCommandOptions.WithConfirmation change;
+
+  @Mixin private MountSourceOptions address;
+
+  @Parameters(
+      index = "1",
+      paramLabel = "MOUNTPOINT",
+      description = "A directory; it is created if it is missing.")
+  private Path mountPoint = Path.of("");
+
+  @Option(
+      names = "--fs",
+      paramLabel = "TYPE",
+      description = "File system to create if the volume is blank: ext4 or xfs.")
+  private @Nullable FileSystemType fileSystem;
+
+  @Option(
+      names = {"-r", "--read-only"},
+      description = "Mount read-only.")
+  private boolean readOnly;
+
+  @Option(
+      names = "--suid",
+      description = "Honor setuid and setgid bits. Anyone who can write the volume can then become root.")
+  private boolean suid;
+
+  @Option(
+      names = "--dev",
+      description = "Honor device files. Anyone who can write the volume can then open any disk.")
+  private boolean dev;
+
+  VolumeMountCommand(CliSession session) {
+    this.session = session;
+    this.change = new PoolCommandOptions.WithConfirmation(session.environment().variables());
+    this.address = new MountSourceOptions();
+  }
+
+  @Override
+  public Integer call() throws StorageSystemException, IOException {
+    var context =
+        session.context(
+            change.selector(address.configuration), change.output, change.dryRun, change.yes);
+    var options = new MountService.MountOptions(mountPoint, fileSystem, readOnly, suid, dev);
+    var mounted = new MountService(context).mount(address.address, options);
+    var name = mounted.name();
+    var printer = change.output.to(session.console());
+    if (mounted.mount() == null) {
+      var whose = mounted.foreignOwner().map(" of user %s"::formatted).orElse("");
+      return printer.dryRun("mount '%s'%s at %s".formatted(name, whose, mountPoint));
+    }
+    if (!address.address.system().isEmpty()) {
+      change.setDirectory(mounted.directory());
+    }
+    printer.done(
+        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s%s'"
+            .formatted(name, mountPoint, name, change.directoryOption()),
+        mounted.mount());
+    return ExitCode.OK.code();
+  }
+}

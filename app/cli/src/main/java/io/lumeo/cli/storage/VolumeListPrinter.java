@@ -1,0 +1,140 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.PlanFormatter;
+import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.inventory.VolumeLister;
+import io.lumeo.service.inventory.VolumeListRow;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Prints volumes and snapshots, with what deleting each would free.
+final class VolumeListPrinter {
+  private final CliSession session;
+  private final StorageSystemOptions options;
+
+  /// Cache of formatted sizes: thousands of volumes have few distinct ones.
+  private final Map<Long, String> sizes = new HashMap<>();
+
+  /// Cache of formatted ages, by minutes.
+  private final Map<Long, String> ages = new HashMap<>();
+
+  /// When the first system was read; ages are counted up to it.
+  private Instant now = Instant.MAX;
+
+  VolumeListPrinter(CliSession session, StorageSystemOptions options) {
+    this.session = session;
+    this.options = options;
+  }
+
+  /// Prints the volumes or snapshots that `filter` accepts.
+  void print(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
+    var listed = list(address, exact, filter.and(volume -> !VolumeNameResolver.isTrashed(volume)));
+    var rows = listed.volumes().rows();
+    var printer = session.printer(options);
+    if (rows.isEmpty() && listed.snapshotCount() > 0 && options.output().isHumanReadable()) {
+      var arguments = new ArrayList<>(List.of("lumeo", "snapshot", "list"));
+      if (address != null) {
+        arguments.add(address.toString());
+      }
+      arguments.addAll(options.selector().arguments());
+      var line =
+          "there are no volumes, only snapshots or copies (%d); list them with: %s"
+              .formatted(listed.snapshotCount(), PlanFormatter.command(arguments));
+      printer.document(rows, () -> printer.line(line));
+    } else {
+      printer.list(
+          rows,
+          columns(
+              Column.text("CREATED", row -> seconds(row.createdAt())),
+              Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+    }
+  }
+
+  void printTrash(@Nullable StorageAddress address, boolean exact) throws StorageSystemException, IOException {
+    var columns =
+        columns(
+            Column.text("UNTIL", VolumeListRow::until),
+            Column.text("IN THE TRASH AS", VolumeListRow::name).ifWide());
+    session
+        .printer(options)
+        .list(list(address, exact, VolumeNameResolver::isTrashed).volumes().rows(), columns);
+  }
+
+  /// Prints all of one volume, counted now.
+  void show(VolumeLookup ref) throws StorageSystemException, IOException {
+    session
+        .printer(options)
+        .show(new VolumeLister(session.context(options)).show(ref, this::shown));
+  }
+
+  private List<Column<VolumeListRow>> columns(Column<VolumeListRow> time, Column<VolumeListRow> last) {
+    return List.of(
+        Column.text("NAME", VolumeListRow::address),
+        Column.text("KIND", VolumeListRow::kind),
+        Column.number("SIZE", row -> size(row.sizeBytes())),
+        Column.number("MAPPED", row -> size(row.mappedBytes())),
+        Column.number("FREES", row -> size(row.exclusiveBytes())),
+        Column.text("COUNTED", row -> age(row.countedAt())),
+        Column.text("ORIGIN", VolumeListRow::origin),
+        time,
+        last,
+        Column.<VolumeListRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
+        Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
+        Column.text("UUID", VolumeListRow::uuid).ifWide());
+  }
+
+  private String age(@Nullable Instant countedAt) {
+    if (countedAt == null) {
+      return "never";
+    }
+    if (!countedAt.isBefore(now)) {
+      return "now";
+    }
+    long minutes = ChronoUnit.MINUTES.between(countedAt, now);
+    return minutes > 0
+        ? ages.computeIfAbsent(minutes, _ -> HumanFormat.duration(Duration.ofMinutes(minutes)) + " ago")
+        : "<1 min ago";
+  }
+
+  private List<String> shown(List<String> tags) {
+    return options.output().isHumanReadable() ? VolumeTags.forDisplay(tags) : tags;
+  }
+
+  private @Nullable String size(@Nullable Long bytes) {
+    return bytes == null ? null : sizes.computeIfAbsent(bytes, ByteSize::format);
+  }
+
+  private static @Nullable Instant seconds(@Nullable Instant at) {
+    return at == null ? null : Instant.ofEpochSecond(at.getEpochSecond());
+  }
+
+  private VolumeLister.VolumeListResult list(
+      @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
+    var listed = new VolumeLister(session.context(options)).list(address, exact, filter);
+    now = listed.takenAt();
+    if (!listed.volumes().hasPool()) {
+      session.warnIfNoPool(options);
+    }
+    return listed;
+  }
+}

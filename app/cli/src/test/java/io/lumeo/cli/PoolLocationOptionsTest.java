@@ -1,0 +1,20 @@
+package io.lumeo.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class PoolLocationOptionsTest {
+  @Test
+  void aCommandToPasteRepeatsOnlyADirectoryThatWasNamed() throws IOException {
+    var location = new PoolLocationOptions(_ -> Optional.of("/srv/usual"));
+    assertThat(location.directory()).hasToString("/srv/usual");
+    assertThat(location.directoryOption()).isEmpty();
+
+    location.setDirectory(Path.of("/srv/my pool"));
+    assertThat(location.directoryOption()).isEqualTo(" --dir '/srv/my pool'");
+  }
+}

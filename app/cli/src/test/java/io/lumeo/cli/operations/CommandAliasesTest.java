@@ -1,0 +1,162 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What a newcomer types first does what was meant, or names the command that does.
+class CommandAliasesTest {
+  @TempDir Path directory;
+  private HostFixture lumeo;
+
+  @BeforeEach
+  void standInAnEmptyDirectory() {
+    lumeo = new HostFixture(directory, HostFixture.example());
+    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    lumeo.hasLvm = false;
+    lumeo.environment.put("PWD", directory.toString());
+  }
+
+  private void makePhotos() {
+    lumeo.ok("pool create --data-size 64M --dir " + directory.resolve("lumeo-data"));
+    lumeo.ok("create photos 4M");
+  }
+
+  private String paste(String output, String command) {
+    var line = output.lines().filter(it -> it.contains(command)).findFirst().orElseThrow();
+    return lumeo.ok(line.substring(line.indexOf(command)));
+  }
+
+  @Test
+  void withoutAPoolListsTellPeopleHowToBegin() {
+    for (var list : List.of("ls", "df", "status", "forecast")) {
+      var outcome = lumeo.run(list);
+      assertThat(outcome.exitCode()).as(list).isZero();
+      assertThat(outcome.out()).as(list).hasLineCount(1);
+      assertThat(outcome.err()).as(list).hasLineCount(1).contains("create one with 'lumeo up'");
+      lumeo.ok(list + " -o json");
+    }
+  }
+
+  @Test
+  void theHabitsOfUnixWork() {
+    makePhotos();
+    lumeo.ok("snapshot create photos monday");
+    assertThat(lumeo.ok("ls")).contains("\nphotos ").isEqualTo(lumeo.ok("--debug ls"));
+    assertThat(lumeo.ok("ls -l")).isEqualTo(lumeo.ok("volume list -o wide"));
+    assertThat(lumeo.ok("ls -la")).contains("UUID", "photos@monday");
+    assertThat(lumeo.ok("df -h")).isEqualTo(lumeo.ok("pool list"));
+    assertThat(lumeo.ok("ls -h")).startsWith("Usage: lumeo volume list");
+
+    lumeo.ok("create a 4M");
+    lumeo.ok("create b 4M");
+    lumeo.fails(3, "volume typo does not exist", "rm a typo");
+    lumeo.fails(2, "are on different systems", "rm a local:b");
+    lumeo.fails(3, "no volume -f", "rm -- -f");
+    assertThat(lumeo.ok("rm a b a"))
+        .startsWith("volume 'a' moved to the trash, volume 'b' moved to the trash\n");
+    assertThat(lumeo.ok("rm -f --now photos")).contains("'photos' deleted");
+    lumeo.fails(2, "'a', 'b'; use --yes", "trash empty");
+    assertThat(lumeo.ok("trash empty --yes")).contains("'a', 'b' purged");
+  }
+
+  @Test
+  void aSizeCanBeAnOption() {
+    makePhotos();
+    assertThat(lumeo.ok("volume create data --size 1G")).contains("of 1 GiB created");
+    assertThat(lumeo.ok("volume resize data --size 2G")).contains("resized to 2 GiB");
+    lumeo.fails(2, "the size is missing", "volume create other");
+    lumeo.fails(2, "given twice", "volume create other 1G --size 2G");
+  }
+
+  @Test
+  void wrongWordsNameTheRightCommand() {
+    lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
+    lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
+    lumeo.fails(2, "'lumeo volume export' shows", "volume attach photos");
+    lumeo.fails(2, "'lumeo pool list' lists", "host list");
+    lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
+    lumeo.fails(2, "URLs can name a system", "ls https://db1:8443/photos");
+  }
+
+  @Test
+  void hostShowTakesASystemAndKeepsOwnTagsFromPeople() {
+    makePhotos();
+    lumeo.hasLvm = true;
+    assertThat(lumeo.ok("host show local -o wide"))
+        .contains("vg/home")
+        .doesNotContain("lumeo.managed")
+        .isEqualTo(lumeo.ok("host show local: -o wide"));
+  }
+
+  @Test
+  void everyCommandTakesATimeAndWhatDestroysSaysWhichSnapshotThatIs() {
+    makePhotos();
+    lumeo.ok("snapshot create photos monday");
+    lumeo.ok("snapshot create photos tuesday");
+    assertThat(lumeo.ok("volume clone photos@latest try")).contains("a clone of 'tuesday'");
+    assertThat(lumeo.ok("ls -a photos@latest")).hasLineCount(2).contains("photos@tuesday");
+    lumeo.fails(15, "photos@tuesday is not currently exported", "volume export photos@latest");
+    lumeo.fails(2, "becomes what pool/tuesday is", "snapshot rollback photos@latest");
+    lumeo.fails(2, "tuesday will be permanently deleted", "rm --now photos@latest");
+    for (var unasked :
+        List.of(
+            "rm photos@latest",
+            "rm -f --now photos@2999-01-01",
+            "snapshot rollback photos@latest --yes",
+            "snapshot rollback photos --to photos@latest --yes",
+            "snapshot rename photos@latest old",
+            "volume rename photos@latest old")) {
+      lumeo.fails(3, "did you mean photos@tuesday?", unasked);
+    }
+    lumeo.ok("snapshot rename photos@monday latest");
+    assertThat(lumeo.ok("rm photos@latest")).contains("'latest' moved to the trash");
+  }
+
+  @Test
+  void theWayOutOfTheTrashRunsWhenPastedAlsoForANamesake() {
+    makePhotos();
+    lumeo.ok("rm photos");
+    lumeo.ok("create photos 8M");
+    paste(lumeo.ok("rm photos"), "trash restore");
+    assertThat(lumeo.ok("ls")).containsPattern("photos +volume +8 MiB");
+  }
+
+  @Test
+  void deletingThePolicysLastVolumeSaysSo() {
+    makePhotos();
+    lumeo.ok("create mail 4M");
+    lumeo.ok("policy add photos mail --hourly");
+    assertThat(lumeo.ok("rm mail")).doesNotContain("policy");
+    assertThat(lumeo.ok("rm photos"))
+        .contains("trash restore photos", "policy 'photos' no longer matches");
+  }
+
+  @Test
+  void copiesAreListedByTheirVolumeAndAreNoImageFiles() {
+    makePhotos();
+    var backup = directory.resolve("bk");
+    lumeo.ok("pool create --data-size 64M --dir " + backup);
+    lumeo.ok("create mail 4M");
+    lumeo.ok("volume copy photos " + backup);
+    lumeo.ok("volume copy mail " + backup);
+    assertThat(lumeo.ok("snapshot list " + backup + ":photos"))
+        .hasLineCount(2)
+        .contains(backup + ":photos@photos-");
+
+    var image = directory.resolve("photos.qcow2");
+    lumeo.fails(
+        2,
+        "qemu-img convert -f raw -O qcow2 \"$(lumeo volume export photos | head -n 1)\" " + image,
+        "volume copy photos " + image);
+    assertThat(image).doesNotExist();
+    lumeo.fails(2, "-O raw", "volume copy photos photos.img");
+    lumeo.fails(2, "unsupported URL", "volume copy photos https://db1:9000/backups");
+  }
+}

@@ -1,0 +1,162 @@
+package io.lumeo.rest;
+
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
+import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.volume.ThinVolume;
+import io.prometheus.metrics.config.EscapingScheme;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.InfoSnapshot;
+import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+
+/// Exports pool, volume and NBD metrics in the Prometheus text format, collected at each scrape.
+record PoolMetricsExporter(PoolHandle volumes, String version) {
+  private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
+
+  static final String MEDIA_TYPE = WRITER.getContentType();
+
+  /// The current page, streamed metric by metric: with very many volumes it would not fit the heap.
+  ApiResponse.BodyWriter page() throws IOException {
+    var pool = volumes.pool();
+    var list = volumes.list();
+    var details = volumes.volumes().details();
+    ToDoubleFunction<ThinVolume> mapped =
+        volume ->
+            details.containsKey(volume.name())
+                ? details.get(volume.name()).mappedBlocks() * pool.dataBlockSizeBytes()
+                : 0;
+    var ofVolumes =
+        new MetricFamilyBuilder<>(
+            "volume",
+            list,
+            volume ->
+                Labels.of(
+                    "pool",
+                    pool.name(),
+                    "volume",
+                    volume.name(),
+                    "kind",
+                    JsonRecordMapper.enumName(volume.kind())));
+    return out -> {
+      write(out, build());
+      writeExports(out, pool, volumes.exports());
+      writePool(out, pool);
+      write(
+          out,
+          ofVolumes.gauge(
+              "mapped_bytes", "Pool space mapped by the volume, including shared blocks.", mapped));
+      write(out, ofVolumes.gauge("size_bytes", "Size of the volume.", ThinVolume::sizeBytes));
+    };
+  }
+
+  private static void write(OutputStream out, MetricSnapshot... metrics) throws IOException {
+    WRITER.write(out, MetricSnapshots.of(metrics), EscapingScheme.DEFAULT);
+  }
+
+  private InfoSnapshot build() {
+    return InfoSnapshot.builder()
+        .name("lumeo_build")
+        .help("The running version of Lumeo.")
+        .dataPoint(InfoDataPointSnapshot.builder().labels(Labels.of("version", version)).build())
+        .build();
+  }
+
+  private static void writeExports(OutputStream out, ThinPoolView pool, List<ExportView> exports)
+      throws IOException {
+    Function<ExportView, Labels> labels =
+        one -> Labels.of("pool", pool.name(), "export", one.name());
+    var all = new MetricFamilyBuilder<>("export", exports, labels);
+    write(
+        out,
+        all.gauge("connections", "NBD clients that use the export.", ExportView::connectionCount));
+    // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
+    var active =
+        exports.stream().filter(one -> one.connectionCount() > 0 || !one.io().equals(IoCountersView.NONE));
+    var used = new MetricFamilyBuilder<>("export", active.toList(), labels);
+    write(
+        out,
+        used.counter("reads", "Read requests of NBD clients.", one -> one.io().readCount()),
+        used.counter("writes", "Write requests of NBD clients.", one -> one.io().writeCount()),
+        used.counter("read_bytes", "Bytes read by NBD clients.", one -> one.io().readBytes()),
+        used.counter(
+            "written_bytes", "Bytes written by NBD clients.", one -> one.io().writtenBytes()));
+  }
+
+  private static void writePool(OutputStream out, ThinPoolView pool) throws IOException {
+    var own = new MetricFamilyBuilder<>("pool", List.of(pool), _ -> Labels.of("pool", pool.name()));
+    var modes =
+        new MetricFamilyBuilder<>(
+            "pool",
+            List.of(PoolMode.values()),
+            mode -> Labels.of("pool", pool.name(), "mode", JsonRecordMapper.enumName(mode)));
+    write(
+        out,
+        own.gauge("data_size_bytes", "Size of the data device.", ThinPoolView::dataSizeBytes),
+        own.gauge("data_used_bytes", "Data in use.", ThinPoolView::dataUsedBytes),
+        own.gauge("metadata_size_bytes", "Size of the metadata.", ThinPoolView::metadataSizeBytes),
+        own.gauge("metadata_used_bytes", "Metadata in use.", ThinPoolView::metadataUsedBytes),
+        own.gauge(
+            "low_water_bytes",
+            "Free space threshold that triggers a request to extend the pool.",
+            ThinPoolView::lowWaterBytes),
+        own.gauge(
+            "virtual_size_bytes",
+            "Total size of all volumes and snapshots.",
+            ThinPoolView::virtualSizeBytes),
+        own.gauge(
+            "needs_check",
+            "1 if the pool rejects writes until its metadata is checked.",
+            view -> view.needsCheck() ? 1 : 0),
+        own.gauge(
+            "transaction_id",
+            "Transaction ID set by the volume manager.",
+            view -> view.transactionId().doubleValue()),
+        own.gauge(
+            "snapshot_ticks_left",
+            "Remaining ticks of the snapshot clock.",
+            ThinPoolView::snapshotTicksLeft),
+        own.gauge("volumes", "Volumes and clones in the pool.", ThinPoolView::volumeCount),
+        own.gauge("snapshots", "Snapshots in the pool.", ThinPoolView::snapshotCount),
+        modes.gauge(
+            "mode",
+            "Pool mode: 1 for the current mode, 0 for the others.",
+            mode -> mode == pool.mode() ? 1 : 0));
+  }
+
+  /// Builds `lumeo_SUBJECT_NAME` metrics with one series per item.
+  private record MetricFamilyBuilder<T>(String subject, List<T> items, Function<T, Labels> labels) {
+    GaugeSnapshot gauge(String name, String help, ToDoubleFunction<T> value) {
+      var gauge = GaugeSnapshot.builder().name("lumeo_" + subject + "_" + name).help(help);
+      for (var item : items) {
+        var point = GaugeDataPointSnapshot.builder().labels(labels.apply(item));
+        gauge.dataPoint(point.value(value.applyAsDouble(item)).build());
+      }
+      return gauge.build();
+    }
+
+    CounterSnapshot counter(String name, String help, ToDoubleFunction<T> value) {
+      var counter = CounterSnapshot.builder().name("lumeo_" + subject + "_" + name).help(help);
+      for (var item : items) {
+        var point = CounterDataPointSnapshot.builder().labels(labels.apply(item));
+        counter.dataPoint(point.value(value.applyAsDouble(item)).build());
+      }
+      return counter.build();
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package io.lumeo.rest.operations;
+
+import org.jspecify.annotations.Nullable;
+
+/// A request to preview a schedule and retention rules.
+///
+/// @param zone the time zone; UTC by default
+/// @param jitterSeconds the maximum delay of a run
+/// @param retention null for the default rules
+/// @param days the length of the calendar; 30 by default
+public record PolicyPreviewRequest(
+    String schedule,
+    @Nullable String zone,
+    @Nullable Long jitterSeconds,
+    PolicyView.@Nullable RetentionView retention,
+    @Nullable Integer days) {}

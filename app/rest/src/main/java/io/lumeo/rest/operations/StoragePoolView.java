@@ -1,0 +1,95 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A pool or volume group of any system.
+///
+/// @param path the display name, such as `vg0/thin`
+/// @param kind the system's term: `volume-group`, `thin-pool`, `lumeo-pool`
+/// @param thin whether space is allocated on write, which allows over-provisioning
+/// @param pool the parent volume group's name, or null
+/// @param usable in bytes of client data; null unless the other sizes include replicas and reserves
+/// @param metadataSizeBytes null if there is no metadata
+/// @param unitBytes the allocation unit
+/// @param virtualBytes the total size of its volumes and snapshots
+/// @param provisionedBytes the total size of its volumes only
+/// @param healthReason the problem, or empty
+/// @param status the worst of its health, usage and alerts
+/// @param thresholds for data usage; null if being full is harmless, as in a volume group
+/// @param options a thin pool's settings; null for a volume group
+/// @param volumeOptions the `options` that new volumes accept
+public record StoragePoolView(
+    String name,
+    String path,
+    String uuid,
+    String kind,
+    boolean thin,
+    @Nullable String pool,
+    @Nullable SpaceUsage usable,
+    long sizeBytes,
+    long usedBytes,
+    @Nullable Long metadataSizeBytes,
+    @Nullable Long metadataUsedBytes,
+    long unitBytes,
+    long virtualBytes,
+    long provisionedBytes,
+    List<String> tags,
+    HealthStatus.State health,
+    String healthReason,
+    DisplayStatus status,
+    @Nullable UsageThresholds thresholds,
+    @Nullable UsageThresholds metadataThresholds,
+    List<StorageCapability> capabilities,
+    Pool.@Nullable Options options,
+    List<VolumeOption> volumeOptions) {
+
+  static List<StoragePoolView> of(Inventory inventory, HealthOverview statuses, RemedyTarget commands) {
+    return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
+  }
+
+  static StoragePoolView of(Inventory inventory, Pool pool, HealthOverview statuses, RemedyTarget commands) {
+    var metadata = pool.metadata();
+    var volumes = inventory.volumesStoredIn(pool);
+    return new StoragePoolView(
+        pool.name(),
+        inventory.nameOf(pool),
+        pool.uuid(),
+        pool.traits().label(),
+        pool.isThin(),
+        pool.parent() == null
+            ? null
+            : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),
+        pool.usable(),
+        pool.data().sizeBytes(),
+        pool.data().usedBytes(),
+        metadata == null ? null : Long.valueOf(metadata.sizeBytes()),
+        metadata == null ? null : Long.valueOf(metadata.usedBytes()),
+        pool.unitBytes(),
+        volumes.stream().mapToLong(volume -> volume.sizeBytes()).sum(),
+        volumes.stream()
+            .filter(volume -> !volume.isSnapshot())
+            .mapToLong(volume -> volume.sizeBytes())
+            .sum(),
+        pool.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
+        pool.health().state(),
+        commands.reasonOf(pool.health()),
+        statuses.of(inventory.system(), pool),
+        pool.isThin() ? statuses.poolData() : null,
+        pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
+        pool.capabilities().stream().sorted().toList(),
+        pool.options(),
+        pool.traits().volumeOptions());
+  }
+}

@@ -1,0 +1,40 @@
+package io.lumeo.rest.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.HostShell;
+import io.lumeo.testing.SampleDataPool;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StoragePoolViewTest {
+  private static final HealthOverview STATUSES = new HealthOverview(List.of(), List.of());
+  private static final RemedyTarget DB1 =
+      new RemedyTarget(List.of("--host", "db1"), HostShell.LOCAL);
+
+  @Test
+  void theCommandInAReasonNamesItsSystem() {
+    var inventory = SampleDataPool.inventory();
+    var health =
+        new HealthStatus(
+            HealthStatus.State.FAILED,
+            "it has failed",
+            RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
+    var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);
+
+    assertThat(StoragePoolView.of(inventory, failed, STATUSES, DB1).healthReason())
+        .isEqualTo("it has failed; run 'check-pool --host db1'");
+  }
+
+  @Test
+  void provisionedSpaceCountsAgainstTheDataPool() {
+    var views = StoragePoolView.of(SampleDataPool.inventory(), STATUSES, DB1);
+
+    assertThat(views).extracting(StoragePoolView::provisionedBytes).containsExactly(0L, 1500L);
+  }
+}

@@ -1,0 +1,32 @@
+package io.lumeo.service.client;
+
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Opens the client's inner parts to the tests that run them against a real server.
+public final class ClientTestAccess {
+  private ClientTestAccess() {}
+
+  public static PoolServerClient of(RunningServer server, OwnerToken token) {
+    return new PoolServerClient(server, token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
+  }
+
+  public static StorageSystem remote(PoolServerClient client, PoolStorageSystem here) {
+    return new RemotePoolSystem(
+        here.name(), client, pool -> here.inspectionsThrough(pool, client::open));
+  }
+
+  public static HealthView health(InetSocketAddress address) throws IOException {
+    return PoolServerClient.health(address, Timeouts.HANG);
+  }
+
+  public static Optional<RunningServer> find(Path directory, Duration limit) throws IOException {
+    return RunningServer.find(directory, limit);
+  }
+}

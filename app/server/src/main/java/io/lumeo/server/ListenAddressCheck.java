@@ -1,0 +1,95 @@
+package io.lumeo.server;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.nbd.SocketAddressFormatter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// Checks that a server's listen addresses are free before anything is created. They are released
+/// again; if another process takes one meanwhile, the server reports it.
+final class ListenAddressCheck {
+  private final boolean isConfigured;
+
+  private ListenAddressCheck(boolean isConfigured) {
+    this.isConfigured = isConfigured;
+  }
+
+  /// Binds both ports together, because they may be the same.
+  ///
+  /// @throws StorageException.Busy if an address is in use
+  static void require(ServerOptions options) throws IOException {
+    var check = new ListenAddressCheck(options.isConfigured());
+    check.requireUnused(options.nbd().socket());
+    try (var _ = check.bind("NBD", options.nbd().address(), "--nbd", "server.pool.nbd");
+        var _ = check.bind("REST", options.rest(), "--rest", "server.listen")) {
+      return; // both were there to be taken
+    }
+  }
+
+  private Closeable bind(
+      String what, @Nullable InetSocketAddress address, String option, String key)
+      throws IOException {
+    var socket = new ServerSocket();
+    if (address == null) {
+      return socket;
+    }
+    try {
+      socket.bind(address);
+      return socket;
+    } catch (IOException e) {
+      socket.close();
+      throw new StorageException.Busy(
+          "%s cannot listen on %s: %s; stop the process that uses it, or choose another port %s"
+              .formatted(
+                  what,
+                  SocketAddressFormatter.format(address),
+                  e.getMessage(),
+                  isConfigured
+                      ? "with '%s' in the configuration".formatted(key)
+                      : "(for example %s %d)".formatted(option, next(address.getPort()))));
+    }
+  }
+
+  /// An example, which is free more often than not.
+  private static int next(int port) {
+    return port < 65535 ? port + 1 : port - 1;
+  }
+
+  private void requireUnused(@Nullable Path socket) throws IOException {
+    if (socket != null && exists(socket) && hasListener(socket)) {
+      throw new StorageException.Busy(
+          "socket %s is in use by another server; stop it, or choose another path %s"
+              .formatted(
+                  socket,
+                  isConfigured
+                      ? "with 'server.pool.socket' in the configuration"
+                      : "such as --socket " + socket.resolveSibling("other.sock")));
+    }
+  }
+
+  private static boolean exists(Path socket) throws IOException {
+    try (var directory = TrustedDirectory.openParentOf(socket)) {
+      return directory.exists(String.valueOf(socket.getFileName()));
+    } catch (NoSuchFileException _) {
+      return false; // nor is its directory yet
+    }
+  }
+
+  /// A dead server's leftovers have no owner.
+  private static boolean hasListener(Path socket) {
+
+    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+      return true;
+    } catch (IOException refused) {
+      return false;
+    }
+  }
+}

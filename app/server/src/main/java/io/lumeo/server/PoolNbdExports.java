@@ -1,0 +1,227 @@
+package io.lumeo.server;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdMetadataContext;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ExportController;
+import io.lumeo.server.cluster.ChangedBlocksNbdContext;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.thin.ThinId;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Exports a pool's volumes over NBD, by their [ExportNameResolver]. New volumes are exported immediately.
+/// Thread-safe.
+///
+/// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
+/// takes the first export must get a volume. The trash is not served.
+public final class PoolNbdExports implements NbdExportProvider {
+  /// A disconnect takes a moment to be noticed.
+  private static final Duration DISCONNECT_GRACE = Duration.ofSeconds(2);
+
+  /// For a connection that has no client any more: closing it may have to wait for the disk.
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+
+  private final ThinVolumeManager volumes;
+  private final Map<ThinId, Integer> open = new HashMap<>(); // guarded by this
+  private final Set<ThinId> reserved = new HashSet<>(); // guarded by this
+
+  /// Exports of a pool that the caller owns and closes after the server.
+  public PoolNbdExports(ThinVolumeManager volumes) {
+    this.volumes = volumes;
+  }
+
+  @Override
+  public List<NbdExportInfo> list() {
+    return volumes.list().stream()
+        .filter(PoolNbdExports::isListed)
+        .map(volume -> new NbdExportInfo(volume.name(), description(volume)))
+        .toList();
+  }
+
+  /// The empty name asks for a default; there is one when there is one volume.
+  @Override
+  public NbdExport open(String name) throws IOException {
+    var volume = find(name);
+    enter(volume);
+    try {
+      // Read again after entering: until then it could still be moved to the trash.
+      if (VolumeTags.isInTrash(volumes.get(volume.id()).tags())) {
+        throw new StorageException.NotFound(
+            "'%s' is in the trash and is not served; restore it first".formatted(volume.name()));
+      }
+      return new VolumeExport(
+          this, volume.id(), volume.name(), volumes.open(volume.id()), description(volume));
+    } catch (IOException | RuntimeException e) {
+      leave(volume.id());
+      throw e;
+    }
+  }
+
+  private ThinVolume find(String name) throws IOException {
+    if (name.startsWith(PoolHandle.INCOMPLETE_EXPORT_PREFIX)) {
+      var copy = volumes.get(name.substring(PoolHandle.INCOMPLETE_EXPORT_PREFIX.length()));
+      if (VolumeTags.isIncompleteCopy(copy.tags())) {
+        return copy;
+      }
+    }
+    var volume = volumes.get(name.isEmpty() ? onlyVolume() : storedName(name));
+    if (VolumeTags.isIncompleteCopy(volume.tags())) {
+      throw new StorageException.NotFound(IncompleteCopyValidator.errorMessage(name));
+    }
+    return volume;
+  }
+
+  /// A volume is found without listing the pool. An unknown name is returned as it is.
+  private String storedName(String export) throws IOException {
+    try {
+      if (isListed(volumes.get(export))) {
+        return export;
+      }
+    } catch (StorageException.NotFound _) {
+      // It may still be the name of a snapshot, or a uuid.
+    }
+    return PoolHandle.exportNames(volumes).find(export).map(VolumeRef::storedName).orElse(export);
+  }
+
+  /// Whether a volume is offered to clients that do not name one.
+  static boolean isListed(ThinVolume volume) {
+    return !volume.isSnapshot()
+        && !VolumeTags.isInTrash(volume.tags())
+        && !VolumeTags.isIncompleteCopy(volume.tags());
+  }
+
+  private String onlyVolume() throws StorageException {
+    var names = volumes.list().stream().filter(PoolNbdExports::isListed).toList();
+    if (names.size() != 1) {
+      throw new StorageException.NotFound(
+          "there are %d volumes and no default; name one".formatted(names.size()));
+    }
+    return names.getFirst().name();
+  }
+
+  private static String description(ThinVolume volume) {
+    if (volume.origin() == null) {
+      return volume.isSnapshot() ? "snapshot" : "volume";
+    }
+    return "%s of %s".formatted(volume.isSnapshot() ? "snapshot" : "clone", volume.origin());
+  }
+
+  private synchronized void enter(ThinVolume volume) throws StorageException {
+    if (reserved.contains(volume.id())) {
+      throw new StorageException.Busy(
+          "'%s' is being changed; connect again in a moment".formatted(volume.name()));
+    }
+    open.merge(volume.id(), 1, Integer::sum);
+  }
+
+  private synchronized void leave(ThinId id) {
+    open.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1);
+    notifyAll();
+  }
+
+  /// Applies `change` while the volume has no clients and accepts none.
+  ///
+  /// @param clients lists the clients, for the error message
+  <T> T withExclusiveAccess(ThinVolume volume, Function<ThinId, List<String>> clients, ExportController.ExclusiveOperation<T> change)
+      throws IOException {
+    reserve(volume, clients);
+    try {
+      return change.run();
+    } finally {
+      release(volume.id());
+    }
+  }
+
+  private synchronized void reserve(ThinVolume volume, Function<ThinId, List<String>> clients)
+      throws IOException {
+    var id = volume.id();
+    long begunNanos = System.nanoTime();
+    while (open.containsKey(id) || reserved.contains(id)) {
+      var timeout = open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSE_TIMEOUT : DISCONNECT_GRACE;
+      long leftMillis = timeout.minusNanos(System.nanoTime() - begunNanos).toMillis();
+      if (leftMillis <= 0) {
+        throw new StorageException.Busy(
+            "'%s' is in use by %s; disconnect (or unmount) and try again"
+                .formatted(volume.name(), String.join(", ", named(clients.apply(id)))));
+      }
+      try {
+        wait(Math.min(leftMillis, DISCONNECT_GRACE.toMillis())); // a client may have arrived meanwhile
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted");
+      }
+    }
+    reserved.add(id);
+  }
+
+  /// Connections not listed as clients are opening or closing.
+  private static List<String> named(List<String> clients) {
+    return clients.isEmpty()
+        ? List.of("a connecting client or another change")
+        : clients.stream().distinct().toList();
+  }
+
+  private synchronized void release(ThinId id) {
+    reserved.remove(id);
+    notifyAll();
+  }
+
+  /// Null if there is no such snapshot, or the two cannot be compared.
+  private @Nullable NbdMetadataContext changes(String snapshot, String since) throws IOException {
+    try {
+      var base =
+          PoolHandle.exportNames(volumes)
+              .findSibling(volumes.uuid(volumes.get(snapshot)), since)
+              .map(VolumeRef::storedName)
+              .orElse(since);
+      volumes.changes(snapshot, base, 0, (_, _, _) -> false);
+      return new ChangedBlocksNbdContext(volumes, snapshot, base);
+    } catch (StorageException.NotFound | StorageException.InvalidArgument _) {
+      return null; // which tells the client that there is none of that name
+    }
+  }
+
+  /// A volume as one connection has it open.
+  record VolumeExport(
+      PoolNbdExports owner, ThinId id, String name, BlockDevice device, String description)
+      implements NbdExport {
+    @Override
+    public @Nullable NbdMetadataContext context(String context) throws IOException {
+      return context.startsWith(ChangedBlocksNbdContext.NAMESPACE)
+          ? owner.changes(name, context.substring(ChangedBlocksNbdContext.NAMESPACE.length()))
+          : null;
+    }
+
+    /// Snapshots only: a volume changes while it is read.
+    @Override
+    public List<String> contexts() {
+      return device.isReadOnly() ? List.of(ChangedBlocksNbdContext.NAMESPACE) : List.of();
+    }
+
+    @Override
+    public void close() throws IOException {
+      try {
+        device.close();
+      } finally {
+        owner.leave(id);
+      }
+    }
+  }
+}

@@ -1,0 +1,269 @@
+package io.lumeo.server;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.MonitoringListener;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ThinPoolView;
+import io.lumeo.rest.ServerEventBus;
+import io.lumeo.rest.TaskManager;
+import io.lumeo.rest.operations.AlertResources.AlertView;
+import io.lumeo.rest.operations.AuditAndReportResources.AuditView;
+import io.lumeo.rest.operations.SystemView;
+import io.lumeo.rest.operations.VolumeView;
+import io.lumeo.service.server.RegisteredSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.PlanOutcome;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Publishes server-sent events for all changes, regardless of their source.
+///
+/// Each poll of the agent publishes its system and the changed volumes; every change is followed by
+/// a poll. Once a second, a scan publishes new audit records, alerts and pool state, and completes
+/// the tasks that an earlier process started.
+final class ServerEventPublisher implements MonitoringListener {
+  private final AgentMonitoring watch;
+  private final ServerEventBus events;
+  private final Scan scan;
+  private final Predicate<HostSettings> isServed;
+
+  /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
+  private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
+
+  /// A volume's settable fields; a change in usage is no event.
+  private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
+
+  /// A volume that was deleted or went to the trash.
+  private record VolumeRemoved(String system, String uuid, String name, boolean gone) {}
+
+  /// @param pool the pool that this process has open
+  /// @param isServed whether a host is that pool
+  /// @throws IOException if the pool's state cannot be read
+  ServerEventPublisher(
+      AgentMonitoring watch,
+      AgentState state,
+      ServerEventBus events,
+      TaskManager tasks,
+      Optional<PoolHandle> pool,
+      Predicate<HostSettings> isServed)
+      throws IOException {
+    this.isServed = isServed;
+    this.watch = watch;
+    this.events = events;
+    this.scan = new Scan(state, tasks, pool);
+  }
+
+  @Override
+  public void onPoll(PollResult poll) {
+    watch.onPoll(poll);
+    var statuses = watch.statuses();
+    var settings = poll.host().settings();
+    var member =
+        new RegisteredSystem(settings, Optional.of(poll), poll::host, true, () -> {}, watch.commandOptions());
+    if (poll instanceof PollResult.Success seen) {
+      publishVolumes(seen.inventory(), statuses, member.commandTarget());
+    }
+    events.publish(ServerEventBus.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
+  }
+
+  /// The first poll is no news.
+  private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyTarget commands) {
+    var live = seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
+    var now = live.stream().collect(Collectors.toMap(Volume::uuid, ServerEventPublisher::version));
+    var before = volumes.put(seen.system(), now);
+    if (before == null || before.equals(now)) {
+      return;
+    }
+    live.stream()
+        .filter(volume -> !version(volume).equals(before.get(volume.uuid())))
+        .map(VolumeView.in(seen, statuses, commands, Map.of()))
+        .forEach(view -> events.publish(ServerEventBus.Type.VOLUME, view));
+    before.forEach((uuid, was) -> {
+      if (!now.containsKey(uuid)) {
+        events.publish(ServerEventBus.Type.VOLUME, new VolumeRemoved(seen.system(), uuid, was.name(), true));
+      }
+    });
+  }
+
+  private static Version version(Volume volume) {
+    return new Version(
+        volume.name(),
+        volume.sizeBytes(),
+        volume.tags().hashCode(),
+        volume.attributes().quotaBytes());
+  }
+
+  @Override
+  public Prefetch prefetch(ManagedHost host, boolean anew) {
+    return watch.prefetch(host, anew);
+  }
+
+  @Override
+  public List<PeriodicJob> jobs() {
+    var all = new ArrayList<>(watch.jobs());
+    all.add(scan);
+    return all;
+  }
+
+  @Override
+  public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    return watch.fillBytesPerHour(system, uuid, target);
+  }
+
+  @Override
+  public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    return watch.timeToFull(system, uuid, target);
+  }
+
+  @Override
+  public OptionalLong changedBytesPerHour(String system, String uuid) {
+    return watch.changedBytesPerHour(system, uuid);
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+  }
+
+  /// The scan that runs once a second.
+  ///
+  /// What existed before there were subscribers is not published; all later changes are, even
+  /// before the first scan. For one thread at a time.
+  private final class Scan implements PeriodicJob {
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final int MAX_RECORDS = 100;
+
+    private final AgentState state;
+    private final TaskManager tasks;
+    private final Optional<PoolHandle> pool;
+
+    private long lastPublished;
+    private Map<String, AlertView> alerts;
+    private @Nullable ThinPoolView seen;
+
+    Scan(AgentState state, TaskManager tasks, Optional<PoolHandle> pool) throws IOException {
+      this.state = state;
+      this.tasks = tasks;
+      this.pool = pool;
+      this.lastPublished = lastLine();
+      this.alerts = alertsNow();
+      this.seen = pool.isPresent() ? pool.get().pool() : null;
+    }
+
+    @Override
+    public String name() {
+      return "events";
+    }
+
+    @Override
+    public Instant perform(Instant now) throws IOException {
+      record();
+      tasks.resolveInterrupted(this::ending);
+      alerts();
+      if (pool.isPresent()) {
+        var current = pool.get().pool();
+        if (!current.equals(seen)) {
+          events.publish(ServerEventBus.Type.POOL, current);
+        }
+        seen = current;
+      }
+      return now.plus(INTERVAL);
+    }
+
+    /// The lines that are new, in their order.
+    private void record() {
+      var last = lastLine();
+      if (last > lastPublished) {
+        var count = (int) Math.min(MAX_RECORDS, last - lastPublished);
+        state.audit().find(AuditQuery.latest(count)).reversed().stream()
+            .filter(line -> line.sequence() > lastPublished)
+            .forEach(line -> events.publish(ServerEventBus.Type.AUDIT, AuditView.of(line)));
+      }
+      lastPublished = last;
+    }
+
+    private long lastLine() {
+      var latest = state.audit().find(AuditQuery.latest(1));
+      return latest.isEmpty() ? 0 : latest.getFirst().sequence();
+    }
+
+    /// The outcome of a plan begun before this process. It stays unknown if the system is no longer
+    /// managed.
+    private Optional<TaskManager.TaskOutcome> ending(String plan) {
+      var isOpen =
+          state.configuration().get().hosts().stream()
+              .flatMap(host -> state.recorder().open(host.name()).stream())
+              .anyMatch(open -> open.plan().equals(plan));
+      if (isOpen) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          state
+              .recorder()
+              .endOf(plan)
+              .map(line ->
+                  new TaskManager.TaskOutcome(
+                      line.entry().result() == AuditResult.DONE || isDelayed(line),
+                      line.entry().message()))
+              .orElseGet(() -> new TaskManager.TaskOutcome(false, "no step had been applied")));
+    }
+
+    private static boolean isDelayed(AuditRecord line) {
+      return PlanOutcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
+    }
+
+    /// Those whose state, severity or remedy changed. A new value is no event.
+    private void alerts() {
+      var now = alertsNow();
+      now.forEach((id, alert) -> {
+        if (!isSame(alerts.get(id), alert)) {
+          events.publish(ServerEventBus.Type.ALERT, alert);
+        }
+      });
+      alerts.keySet().stream()
+          .filter(id -> !now.containsKey(id))
+          .forEach(id -> events.publishDeleted(ServerEventBus.Type.ALERT, id));
+      alerts = now;
+    }
+
+    private Map<String, AlertView> alertsNow() {
+      return watch.alerts().stream()
+          .map(known -> AlertView.of(known, watch.commandOptions()))
+          .collect(Collectors.toMap(AlertView::id, alert -> alert));
+    }
+
+    private static boolean isSame(@Nullable AlertView before, AlertView now) {
+      return before != null
+          && before.state() == now.state()
+          && before.severity() == now.severity()
+          && before.status() == now.status()
+          && before.remedies().equals(now.remedies())
+          && Objects.equals(before.silencedBy(), now.silencedBy());
+    }
+  }
+}

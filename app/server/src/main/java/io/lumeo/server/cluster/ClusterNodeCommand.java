@@ -1,0 +1,102 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.agent.process.SignalHandlers;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.NodeSupervisor;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.service.StopSignal;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `lumeo cluster master`, `datanode` and `gateway`: one node in the foreground.
+@Command(
+    footer = {
+      "",
+      "SIGTERM and Ctrl-C stop the node cleanly. SIGUSR1 reopens its log file after rotation."
+    })
+public final class ClusterNodeCommand implements Callable<Integer> {
+  /// Set by `lumeo cluster up`, whose end closes the standard input of its children.
+  static final String SUPERVISED = "LUMEO_SUPERVISED";
+
+  private static final System.Logger LOG = System.getLogger(ClusterNodeCommand.class.getName());
+
+  private final PeerIdentity.Role role;
+  private final StopSignal stop;
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The node's configuration, in JSON or YAML.")
+  private Path file = Path.of("");
+
+  public ClusterNodeCommand(PeerIdentity.Role role, StopSignal stop) {
+    this.role = role;
+    this.stop = stop;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var configuration = NodeConfiguration.read(file, role);
+    nameProcess();
+    if (System.getenv(SUPERVISED) != null) {
+      Thread.ofPlatform().daemon().name("supervisor").start(ClusterNodeCommand::stopAtEndOfInput);
+    }
+    try (var log = NodeLog.begin(configuration)) {
+      SignalHandlers.on("USR1", log::reopen);
+      try (var _ = NodeSupervisor.start(configuration, ClusterNodeCommand::die)) {
+        stop.arm();
+        stop.await();
+        LOG.log(Level.INFO, "stopping");
+      } catch (IOException e) {
+        log.toFile("fatal", String.valueOf(e.getMessage()));
+        throw e;
+      }
+      LOG.log(Level.INFO, "stopped");
+    }
+    return ExitCode.OK.code();
+  }
+
+  /// Sets the process name for `ps` and `killall`.
+  private void nameProcess() {
+    var name =
+        switch (role) {
+          case MASTER -> "cluster-master";
+          case GATEWAY -> "cluster-gateway";
+          case DATANODE, ADMIN, ANONYMOUS -> JsonRecordMapper.enumName(role);
+        };
+    try {
+      Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "the process keeps the name 'java': {0}", e.getMessage());
+    }
+  }
+
+  private static void stopAtEndOfInput() {
+    try {
+      System.in.transferTo(OutputStream.nullOutputStream());
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "the pipe from the supervisor has broken: {0}", e.getMessage());
+    }
+    System.exit(ExitCode.OK.code());
+  }
+
+  /// No clean stop, which would act on a state that is not to be trusted. The cluster is made to
+  /// survive a crash.
+  private static void die(Throwable failure) {
+    try {
+      LOG.log(Level.ERROR, "fatal: " + failure.getMessage(), failure);
+    } finally {
+      Runtime.getRuntime().halt(ExitCode.UNEXPECTED.code());
+    }
+  }
+}

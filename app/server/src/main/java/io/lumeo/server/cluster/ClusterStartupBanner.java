@@ -1,0 +1,86 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.server.LumeoServer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The start-up output of `lumeo cluster up`: the nodes, their addresses, and commands to try.
+///
+/// @param directory as the user wrote it
+/// @param lumeo the name by which the program was invoked
+record ClusterStartupBanner(
+    LocalCluster cluster, NodeProcessSupervisor nodes, LumeoServer server, Path directory, String lumeo) {
+
+  String text(boolean isNew, Optional<String> volume, Duration restartAfter) {
+    return """
+    %s in %s.
+
+    %s
+    %s%s%sLOGS   %s
+
+    Try next, in another terminal:
+      export LUMEO_DIR=%s
+      %s cluster status
+      %s
+
+    Then kill -9 any one of these processes, and watch. It is started again after %s.
+    Ctrl-C stops all of them.
+    """
+        .formatted(
+            isNew ? "Created a cluster" : "Started the cluster",
+            directory,
+            processes(),
+            nbd(volume.orElse("NAME")),
+            s3(),
+            web(),
+            directory.resolve(nodes.logDirectory().getFileName()),
+            directory,
+            lumeo,
+            volume.isPresent()
+                ? "sudo %s volume mount %s /mnt --fs ext4 --dir %s"
+                    .formatted(lumeo, volume.get(), directory)
+                : lumeo + " volume create vol0 10G",
+            UnitFormat.format(restartAfter));
+  }
+
+  private String processes() {
+    var row = "%-12s%8s  %s\n";
+    var table = new StringBuilder(String.format(Locale.ROOT, row, "NODE", "PID", "ADDRESS"));
+    for (var node : cluster.nodes()) {
+      table.append(String.format(Locale.ROOT, row, node.id(), nodes.pid(node), node.endpoint()));
+    }
+    return table.toString();
+  }
+
+  private String nbd(String volume) {
+    var lines =
+        new StringBuilder(
+            "NBD    %s  (any running gateway)\n"
+                .formatted(LocalCluster.nbdUri(cluster.directory().nbdSocket(), volume)));
+    for (var socket : cluster.nbdSockets().values()) {
+      lines.append("       ").append(LocalCluster.nbdUri(socket, volume)).append('\n');
+    }
+    return lines.toString();
+  }
+
+  private String s3() {
+    return cluster.s3Urls().stream()
+        .map(url -> "S3     %s  (needs a key: %s access-key create NAME)\n".formatted(url, lumeo))
+        .collect(Collectors.joining());
+  }
+
+  private String web() {
+    var origin = "http://" + SocketAddressFormatter.format(server.restAddress());
+    return server
+        .initialLoginLink()
+        .map(
+            link -> "WEB    %s%s  (lets you in once, within ten minutes)\n".formatted(origin, link))
+        .orElse("WEB    %s/\n".formatted(origin));
+  }
+}

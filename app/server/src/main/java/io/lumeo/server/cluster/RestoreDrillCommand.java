@@ -1,0 +1,104 @@
+package io.lumeo.server.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgressBar;
+import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.node.RestoreDrill;
+import io.lumeo.common.DurableFiles;
+import io.lumeo.server.ServerLogFile;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster drill`: restores a backup into a second cluster, verifies it, and reports.
+@Command(
+    footer = {
+      "",
+      "The second cluster runs in this process, has certificates of its own, and cannot talk to the"
+          + " first. It is deleted afterwards."
+    })
+public final class RestoreDrillCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
+  private final CliConsole console;
+  private final StringBuilder text = new StringBuilder();
+
+  @Parameters(
+      paramLabel = "BACKUP",
+      description =
+          "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+  private String backup = "";
+
+  @Option(
+      names = "--report",
+      paramLabel = "FILE",
+      description = "Report file (default: dr_report.txt).")
+  private Path report = Path.of("dr_report.txt");
+
+  @Option(
+      names = "--scratch",
+      paramLabel = "DIR",
+      description =
+          "Directory with space for one replica of all data (default: the report's directory).")
+  private @Nullable Path scratch;
+
+  public RestoreDrillCommand(ProcessEnvironment environment, CliConsole console) {
+    this.environment = environment;
+    this.console = console;
+  }
+
+  /// The report says at first that the drill has not ended, so that an old success never stands for
+  /// this one.
+  @Override
+  public Integer call() throws IOException {
+    long began = System.nanoTime();
+    var file = report.toAbsolutePath();
+    print("drill:   " + Instant.now().truncatedTo(ChronoUnit.SECONDS));
+    write(file, "result:  NOT FINISHED\n");
+    var directory = scratch != null ? scratch : requireNonNull(file.getParent());
+    try (var _ = ServerLogFile.begin(directory);
+        var place = BackupLocation.of(backup, environment.environment());
+        var bar = new ProgressBar(console.err(), console.interactive())) {
+      var opened = place.openData();
+      print("backup:  " + opened.location());
+      RestoreDrill.run(opened, directory, step -> print(step, bar), bar);
+    } catch (IOException e) {
+      write(file, "result:  FAILED: %s\n".formatted(e.getMessage()));
+      throw e;
+    }
+    print("result:  passed in " + seconds(Duration.ofNanos(System.nanoTime() - began)));
+    write(file, "");
+    return ExitCode.OK.code();
+  }
+
+  /// Closing takes the bar off the line; it is drawn again at its next report.
+  private void print(RestoreDrill.DrillStep step, ProgressBar bar) {
+    bar.close();
+    print("%7s  %s".formatted(seconds(step.duration()), step.description()));
+  }
+
+  private void print(String line) {
+    text.append(line).append('\n');
+    console.print(line + "\n");
+  }
+
+  private void write(Path file, String end) throws IOException {
+    DurableFiles.write(file, (text + end).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String seconds(Duration time) {
+    return String.format(Locale.ROOT, "%.1f s", time.toMillis() / 1e3);
+  }
+}

@@ -1,0 +1,857 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.ZeroMode;
+import io.lumeo.cli.pools.PoolFormatOptions;
+import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.ExportController;
+import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.ServedPoolMarker;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LumeoServerTest extends LumeoServerTestBase {
+  private static final ThinVolumeManager.FormatOptions FORMAT =
+      new ThinVolumeManager.FormatOptions(64 << 10, 16 << 20, 0, PoolOptions.DEFAULT);
+
+  private static NbdClient connect(LumeoServer server, String volume) throws IOException {
+    return NbdClient.connect(socket(server), volume);
+  }
+
+  private static UnixDomainSocketAddress socket(LumeoServer server) {
+    return UnixDomainSocketAddress.of(server.nbdSocket().orElseThrow());
+  }
+
+  private static InetSocketAddress tcp(LumeoServer server) {
+    return server.nbdAddress().orElseThrow();
+  }
+
+  private static void write(LumeoServer server, String volume, int value) throws IOException {
+    try (var client = connect(server, volume);
+        var arena = Arena.ofConfined()) {
+      client.write(0, arena.allocate(65536).fill((byte) value));
+      client.flush();
+    }
+  }
+
+  private static int read(LumeoServer server, String volume) throws IOException {
+    try (var client = connect(server, volume);
+        var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(65536);
+      client.read(0, buffer);
+      return buffer.get(ValueLayout.JAVA_BYTE, 65535);
+    }
+  }
+
+  private static StorageSystem system(String name, Path dir) {
+    return new DirectoryPoolSystem(name, dir, dir.resolve("state"), InstantSource.system(), new Random());
+  }
+
+  private static byte[] content(LumeoServer server, String volume) throws IOException {
+    try (var client = connect(server, volume)) {
+      var bytes = new byte[(int) client.sizeBytes()];
+      client.read(0, MemorySegment.ofArray(bytes));
+      return bytes;
+    }
+  }
+
+  /// As another process does it: asked over HTTP, read and written over NBD.
+  @Test
+  void snapshotsAreTransferredFromOneServedPoolToAnother(@TempDir Path elsewhere) throws Exception {
+    try (var here = start();
+        var there = LumeoServer.start(ServerOptions.onFreePorts(elsewhere))) {
+      var copier =
+          new SnapshotCopier(
+              system("here", directory),
+              system("there", elsewhere),
+              (on, change) ->
+                  on.apply(on.planFromCachedState(change), io.lumeo.common.ProgressMonitor.none()));
+      var pool = there.volumes().pool().uuid();
+      here.volumes().volumes().createVolume("db", 8 << 20, Set.of(), null, null);
+      for (int i = 1; i < 4; i++) {
+        write(here, "db", i);
+        try (var client = connect(here, "db")) {
+          client.write((long) i << 20, MemorySegment.ofArray(new byte[100_000]).fill((byte) i));
+          client.writeZeroes((i - 1L) << 20, 1 << 20, ZeroMode.MAY_PUNCH);
+          client.flush();
+        }
+        var name = "s" + i;
+        var taken = here.volumes().volumes().createSnapshot(name, "db", Set.of());
+        var wanted =
+            new SnapshotCopyRequest(
+                here.volumes().volumes().uuid(taken),
+                pool,
+                name,
+                Collections.emptySortedSet(),
+                "copies");
+
+        var copied = copier.copy(wanted, io.lumeo.common.ProgressMonitor.none());
+
+        assertThat(copied.transferredBytes()).isLessThan(1 << 20);
+        assertThat(copied.base().isPresent()).isEqualTo(i > 1);
+        assertThat(content(there, name)).isEqualTo(content(here, name));
+        var copy = there.volumes().volumes().get(name);
+        assertThat(copy.isSnapshot()).isTrue();
+        assertThat(there.volumes().volumes().details(copy).orElseThrow().mappedBlocks())
+            .isEqualTo(here.volumes().volumes().details(taken).orElseThrow().mappedBlocks());
+      }
+    }
+  }
+
+  @Test
+  void aNewPoolBeginsWithAVolumeThatIsThereAgain() throws Exception {
+    try (var server = start()) {
+      assertThat(server.createdPool()).isTrue();
+      assertThat(server.volumes().list()).extracting(ThinVolume::name).containsExactly("vol0");
+      assertThat(server.volumes().volumes().get("vol0").sizeBytes()).isEqualTo(10L << 30);
+      write(server, "vol0", 7);
+    }
+    try (var server = start()) {
+      assertThat(server.createdPool()).isFalse();
+      assertThat(read(server, "vol0")).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = InMemory.class) Path dir)
+      throws IOException {
+    var blocks = 17_000; // more than are given back in one step
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(dir), format)) {
+      volumes.createVolume("large", 2L << 30, Set.of(), null, null);
+      try (var large = volumes.open("large")) {
+        for (long block = 0; block < blocks; block++) {
+          large.write(block << 16, MemorySegment.ofArray(new byte[] {1}));
+        }
+      }
+      var asked = new AtomicInteger();
+      volumes.delete("large", (_, _) -> asked.getAndIncrement() == 0);
+      assertThat(volumes.status().dataUsedBlocks()).isEqualTo(blocks);
+    }
+    try (var server = LumeoServer.start(ServerOptions.onFreePorts(dir))) {
+      assertThat(server.volumes().list()).isEmpty();
+      await().until(() -> server.volumes().pool().dataUsedBytes() == 0);
+    }
+  }
+
+  /// What a start leaves that is killed while it makes the pool, after each of its steps.
+  @ParameterizedTest
+  @ValueSource(strings = {"nothing", "data", "metadata", "format", "catalog"})
+  void aFirstStartThatWasKilledIsGoneOnWith(String last) throws Exception {
+    var files = PoolFiles.in(directory);
+    Files.createFile(directory.resolve("first-start"));
+    if (!last.equals("nothing")) {
+      ThinVolumeManager.create(files, FORMAT).close();
+    }
+    if (!last.equals("catalog")) {
+      Files.deleteIfExists(files.catalog());
+    }
+    if (last.equals("metadata")) {
+      Files.write(files.metadata(), new byte[1 << 20]);
+    } else if (last.equals("data")) {
+      Files.delete(files.metadata());
+    }
+    try (var server = start()) {
+      assertThat(server.volumes().list()).extracting(ThinVolume::name).containsExactly("vol0");
+      write(server, "vol0", 7);
+    }
+    try (var server = start()) {
+      assertThat(server.createdPool()).isFalse();
+      assertThat(read(server, "vol0")).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void dataThatHasLostItsMetadataIsLeftAlone() throws Exception {
+    start().close();
+    Files.delete(PoolFiles.in(directory).metadata());
+    assertThatThrownBy(this::start).isInstanceOf(StorageException.NotFound.class);
+  }
+
+  @Test
+  void theSameIsServedOnBothSockets() throws Exception {
+    try (var server = start()) {
+      assertThat(NbdClient.list(tcp(server)))
+          .isEqualTo(NbdClient.list(socket(server)))
+          .extracting(NbdExportInfo::name)
+          .containsExactly("vol0");
+    }
+  }
+
+  @Test
+  void aVolumeMadeWhileItRunsIsExportedAtOnce() throws Exception {
+    try (var server = start()) {
+      server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
+
+      assertThat(read(server, "more")).isZero();
+      assertThat(server.volumes().exports()).hasSize(2);
+    }
+  }
+
+  @Test
+  void aSnapshotIsServedReadOnlyToThoseWhoNameIt() throws Exception {
+    try (var server = start()) {
+      write(server, "vol0", 1);
+      server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
+      write(server, "vol0", 2);
+
+      assertThat(NbdClient.list(tcp(server))).extracting(NbdExportInfo::name).containsExactly("vol0");
+      assertThat(read(server, "s")).isEqualTo(1);
+      try (var client = connect(server, "s")) {
+        assertThat(client.isReadOnly()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void theOnlyVolumeIsTheDefault() throws Exception {
+    try (var server = start()) {
+      assertThat(connectAndClose(server, "")).isEqualTo(10L << 30);
+      try (var client = connect(server, "")) {
+        client.read(0, MemorySegment.ofArray(new byte[512]));
+      }
+      assertThat(server.volumes().exports().getFirst().io().readBytes()).isEqualTo(512);
+      server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
+      assertThatThrownBy(() -> connectAndClose(server, ""))
+          .hasMessageContaining("there are 2 volumes and no default");
+    }
+  }
+
+  private static long connectAndClose(LumeoServer server, String volume) throws IOException {
+    try (var client = connect(server, volume)) {
+      return client.sizeBytes();
+    }
+  }
+
+  @Test
+  void whatWasDoneToADeletedVolumeIsNotToldOfTheNextOfThatName() throws Exception {
+    try (var server = start()) {
+      write(server, "vol0", 7);
+      while (server.volumes().exports().getFirst().connectionCount() > 0) {
+        Thread.onSpinWait();
+      }
+      assertThat(server.volumes().exports().getFirst().io().writtenBytes()).isEqualTo(65536);
+      server.volumes().delete(vol0(server), PoolProgressMonitor.NONE);
+      server.volumes().volumes().createVolume("vol0", 1 << 20, Set.of(), null, null);
+      assertThat(server.volumes().exports().getFirst().io()).isEqualTo(IoCountersView.NONE);
+    }
+  }
+
+  @Test
+  void aVolumeWithClientsIsNotDeleted() throws Exception {
+    try (var server = start()) {
+      try (var client = connect(server, "vol0")) {
+        client.flush(); // answered, so the server has counted the connection
+        assertThat(server.volumes().exports().getFirst().connectionCount()).isEqualTo(1);
+        assertThatThrownBy(() -> server.volumes().delete(vol0(server), PoolProgressMonitor.NONE))
+            .isInstanceOf(StorageException.Busy.class);
+      }
+    }
+    try (var server = start()) {
+      server.volumes().delete(vol0(server), PoolProgressMonitor.NONE);
+      assertThatThrownBy(() -> connectAndClose(server, "vol0")).hasMessageContaining("vol0");
+    }
+  }
+
+  @Test
+  void aVolumeWithClientsIsNeitherRolledBackNorCutShort() throws Exception {
+    try (var server = start()) {
+      write(server, "vol0", 1);
+      server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
+      write(server, "vol0", 2);
+      try (var client = NbdClient.connect(tcp(server), "vol0");
+          var byDefault = connect(server, "vol0")) {
+        client.flush(); // answered, so the server has counted the connection
+        byDefault.flush();
+        assertBusy(() ->
+            server
+                .volumes()
+                .rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE));
+        assertBusy(() -> server.volumes().resize(vol0(server), 1 << 20));
+        server.volumes().resize(vol0(server), 11L << 30);
+        assertThat(server.volumes().exports().getFirst().clients())
+            .hasSize(2)
+            .anyMatch(address -> address.startsWith("127.0.0.1:"));
+      }
+      assertThat(read(server, "vol0")).isEqualTo(2);
+      server.volumes().rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE);
+      assertThat(read(server, "vol0")).isEqualTo(1);
+    }
+  }
+
+  private static ThinVolume vol0(LumeoServer server) throws IOException {
+    return server.volumes().volumes().get("vol0");
+  }
+
+  private static void assertBusy(ThrowingCallable change) {
+    assertThatThrownBy(change)
+        .isInstanceOf(StorageException.Busy.class)
+        .hasMessageContaining("'vol0' is in use by 127.0.0.1:")
+        .hasMessageContaining(System.getProperty("user.name") + " over the Unix socket")
+        .hasMessageEndingWith("; disconnect (or unmount) and try again");
+  }
+
+  @Test
+  void nobodyConnectsToAVolumeWhileItIsChanged() throws Exception {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
+      volumes.createVolume("v", 1 << 20, Set.of(), null, null);
+      var exports = new PoolNbdExports(volumes);
+
+      var volume = volumes.get("v");
+      var refusal =
+          exports.withExclusiveAccess(
+              volume,
+              _ -> List.of(),
+              () -> catchThrowableOfType(IOException.class, () -> exports.open("v")));
+
+      assertThat(refusal)
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessage("'v' is being changed; connect again in a moment");
+      exports.open("v").close();
+      assertThat(exports.<String>withExclusiveAccess(volume, _ -> List.of(), () -> "done"))
+          .isEqualTo("done");
+    }
+  }
+
+  @Test
+  void whoConnectsGetsTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
+      volumes.createVolume("v", 1 << 20, Set.of(), null, null);
+      volumes.createVolume("other", 2 << 20, Set.of(), null, null);
+      var exports = new PoolNbdExports(volumes);
+      var opened = new CompletableFuture<NbdExport>();
+      synchronized (exports) { // where it is counted who has a volume open
+        var connecting =
+            Thread.ofPlatform()
+                .start(
+                    () -> opened.completeAsync(() -> openUnchecked(exports, "v"), Runnable::run));
+        while (connecting.getState() != Thread.State.BLOCKED) {
+          Thread.onSpinWait();
+        }
+        volumes.rename("v", "old");
+        volumes.rename("other", "v");
+      }
+      try (var export = opened.get()) {
+        assertThat(export.device().sizeBytes()).isEqualTo(1 << 20);
+        assertThatThrownBy(() ->
+                exports.withExclusiveAccess(volumes.get("old"), _ -> List.of("a client"), () -> "deleted"))
+            .isInstanceOf(StorageException.Busy.class);
+      }
+    }
+  }
+
+  @Test
+  void whatIsInTheTrashIsNotServed() throws Exception {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
+      volumes.createVolume("v", 1 << 20, Set.of(), null, null);
+      volumes.createVolume("gone", 1 << 20, Set.of(VolumeTags.trash("was")), null, null);
+      var exports = new PoolNbdExports(volumes);
+      assertThat(exports.list()).extracting(export -> export.name()).containsExactly("v");
+      exports.open("").close();
+      assertThatThrownBy(() -> exports.open("gone"))
+          .isInstanceOf(StorageException.NotFound.class)
+          .hasMessageContaining("in the trash");
+      assertThat(exports.<String>withExclusiveAccess(volumes.get("gone"), _ -> List.of(), () -> "free"))
+          .isEqualTo("free");
+    }
+  }
+
+  private static NbdExport openUnchecked(PoolNbdExports exports, String name) {
+    try {
+      return exports.open(name);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aChangeActsOnTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
+    var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT);
+    try (var service = new PoolHandle(volumes, new RenamingServing(volumes))) {
+      service.volumes().createVolume("v", 1 << 20, Set.of(), null, null);
+      service.volumes().createVolume("other", 4 << 20, Set.of(), null, null);
+      service.volumes().createSnapshot("s", "v", Set.of());
+
+      service.resize(volumes.get("v"), 512 << 10);
+      assertThat(service.volumes().get("v-renamed").sizeBytes()).isEqualTo(512 << 10);
+      service.rollBack(volumes.get("v-renamed"), volumes.get("s"), PoolProgressMonitor.NONE);
+      assertThat(service.volumes().get("v-renamed-renamed").sizeBytes()).isEqualTo(1 << 20);
+      service.delete(volumes.get("v-renamed-renamed"), PoolProgressMonitor.NONE);
+      assertThat(service.list())
+          .filteredOn(volume -> !volume.isSnapshot())
+          .extracting(ThinVolume::name, ThinVolume::sizeBytes)
+          .containsExactly(tuple("v-renamed-renamed", 4L << 20));
+    }
+  }
+
+  /// Gives the volume's name to another one just before it is changed.
+  private record RenamingServing(ThinVolumeManager volumes) implements ExportController {
+    @Override
+    public List<ExportView> exports() {
+      return List.of();
+    }
+
+    @Override
+    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
+      var other =
+          volumes.list().stream()
+              .filter(each -> !each.isSnapshot() && !each.id().equals(volume.id()))
+              .findFirst()
+              .orElseThrow();
+      volumes.rename(volume.name(), volume.name() + "-renamed");
+      volumes.rename(other.name(), volume.name());
+      return change.run();
+    }
+  }
+
+  @Test
+  void aPoolOfTwoFilesIsServedFromADirectory(@TempDir Path elsewhere) throws Exception {
+    var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
+    try (var server = LumeoServer.start(options(files, new PoolFormatOptions()))) {
+      write(server, "vol0", 3);
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
+          .contains(" in " + files.metadata() + " and " + files.data() + ".");
+      assertThat(RunningServer.find(directory)).isPresent();
+    }
+    assertThat(directory.resolve("pool.meta")).doesNotExist();
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.details().get("vol0").mappedBlocks()).isOne();
+    }
+    assertThat(elsewhere).isDirectoryNotContaining("glob:**.served");
+  }
+
+  /// As a server that was killed leaves it, whose directory has another pool's server by now.
+  @Test
+  void anOldNoteSendsNobodyToAnotherPool(@TempDir Path elsewhere) throws Exception {
+    var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
+    var note = elsewhere.resolve("m.catalog.served");
+    byte[] left;
+    try (var _ = LumeoServer.start(options(files, new PoolFormatOptions()))) {
+      left = Files.readAllBytes(note);
+    }
+    try (var _ = start()) {
+      for (var content : List.of(left, new byte[0], new byte[left.length])) {
+        Files.write(note, content);
+        assertThat(ServedPoolMarker.find(files)).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void aPoolServedReadOnlyTakesNoWritesAndIsAsItWas() throws Exception {
+    start().close();
+    try (var server = LumeoServer.start(options(PoolFiles.in(directory), readOnly()));
+        var client = connect(server, "vol0")) {
+      assertThat(client.isReadOnly()).isTrue();
+      assertThat(server.volumes().pool().readOnly()).isTrue();
+      assertThatThrownBy(
+              () -> server.volumes().volumes().createVolume("v", 1 << 20, Set.of(), null, null))
+          .isInstanceOf(StorageException.ReadOnly.class);
+      assertThat(new StartupBanner(server, directory, "lumeo").text()).contains("served read-only");
+    }
+    try (var server = start()) {
+      assertThat(server.volumes().pool().readOnly()).isFalse();
+      write(server, "vol0", 1);
+    }
+  }
+
+  @Test
+  void thereIsNothingToReadWhereThereIsNoPool() {
+    assertThatThrownBy(() -> LumeoServer.start(options(PoolFiles.in(directory), readOnly())))
+        .isInstanceOf(StorageException.NotFound.class)
+        .hasMessageContaining("omit --read-only to create one");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  private static PoolFormatOptions readOnly() {
+    return format("--read-only");
+  }
+
+  @Test
+  void whatFailsUnforeseenLeavesNoDoorOpen(@TempDir Path elsewhere) throws Exception {
+    var socket = elsewhere.resolve("s");
+    ManagementRuntime.Factory failing =
+        _ -> {
+          throw new UnsupportedOperationException();
+        };
+    assertThatThrownBy(() -> LumeoServer.start(in(elsewhere, socket, freePort()), failing))
+        .isInstanceOf(UnsupportedOperationException.class);
+    assertThat(socket).doesNotExist();
+    ThinVolumeManager.open(PoolFiles.in(directory), null).close();
+  }
+
+  @Test
+  void aServerThatCannotBeFoundLeavesNoDoorOpen(@TempDir Path elsewhere) throws Exception {
+    var socket = elsewhere.resolve("s");
+    Files.createDirectory(directory.resolve("server.json.new"));
+    var rest = freePort();
+
+    assertThatThrownBy(() -> LumeoServer.start(in(directory, socket, rest)))
+        .isInstanceOf(IOException.class);
+
+    assertThat(socket).doesNotExist();
+    try (var again = new ServerSocket()) {
+      again.bind(rest);
+    }
+    ThinVolumeManager.open(PoolFiles.in(directory), null).close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, NBD, --nbd", "false, REST, --rest"})
+  void aTakenPortIsFoundBeforeAnythingIsMade(boolean nbd, String what, String option)
+      throws Exception {
+    var served = directory.resolve("new");
+    try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      var taken = (InetSocketAddress) other.getLocalSocketAddress();
+      var free = freePort();
+      assertThatThrownBy(
+              () -> LumeoServer.start(options(served, nbd ? taken : free, nbd ? free : taken)))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageContaining("%s cannot listen on 127.0.0.1:%d", what, taken.getPort())
+          .hasMessageEndingWith("choose another port, as with %s %d", option, taken.getPort() + 1);
+    }
+    assertThat(served).doesNotExist();
+  }
+
+  @Test
+  void anotherServersSocketIsFoundBeforeAnythingIsMade() throws Exception {
+    var served = directory.resolve("new");
+    try (var first = start()) {
+      var taken = first.nbdSocket().orElseThrow();
+      var options = ServerOptions.onFreePorts(served);
+      assertThatThrownBy(() ->
+              LumeoServer.start(
+                  new ServerOptions(
+                      served,
+                      options.files(),
+                      options.format(),
+                      options.firstVolume(),
+                      options.firstVolumeBytes(),
+                      new NbdListeners(taken, null),
+                      options.rest())))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageContaining("socket %s is in use by another server", taken)
+          .hasMessageContaining("such as --socket ");
+    }
+    assertThat(served).doesNotExist();
+  }
+
+  @Test
+  void onePortIsNotTakenTwice() throws Exception {
+    var served = directory.resolve("new");
+    var port = freePort();
+
+    assertThatThrownBy(() -> LumeoServer.start(options(served, port, port)))
+        .isInstanceOf(StorageException.Busy.class);
+    assertThat(served).doesNotExist();
+  }
+
+  private static InetSocketAddress freePort() throws IOException {
+    try (var probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return (InetSocketAddress) probe.getLocalSocketAddress();
+    }
+  }
+
+  /// Serves the pool of the test's directory, with token and description elsewhere.
+  private ServerOptions in(Path served, Path socket, InetSocketAddress rest) {
+    return new ServerOptions(
+        served,
+        PoolFiles.in(directory),
+        new PoolFormatOptions(),
+        "vol0",
+        1 << 20,
+        new NbdListeners(socket, null),
+        rest);
+  }
+
+  @Test
+  void anAddressOfVersionSixIsGivenBackAsPeopleWriteIt() throws Exception {
+    var free = ServerOptions.address("[::1]:0");
+    try (var server = LumeoServer.start(options(directory, free, free))) {
+      assertThat(server.tcpUri("vol0").orElseThrow())
+          .isEqualTo("nbd://[::1]:%d/vol0".formatted(tcp(server).getPort()));
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
+          .contains("REST   http://[::1]:%d/api/v1/".formatted(server.restAddress().getPort()));
+      assertThat(RunningServer.find(directory)).isPresent();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"none, false, false", "unix, true, false", "0, true, true"})
+  void nbdIsLetInWhereItIsWanted(String where, boolean unix, boolean tcp) throws Exception {
+    var free = ServerOptions.onFreePorts(directory);
+    var options =
+        new ServerOptions(
+            directory,
+            free.files(),
+            free.format(),
+            "vol0",
+            1 << 20,
+            NbdListeners.of(where, directory.resolve("nbd.sock")),
+            free.rest());
+    try (var server = LumeoServer.start(options)) {
+      assertThat(server.nbdSocket().isPresent()).isEqualTo(unix);
+      assertThat(server.nbdAddress().isPresent()).isEqualTo(tcp);
+      assertThat(Files.exists(directory.resolve("nbd.sock"))).isEqualTo(unix);
+      var export = server.volumes().exports().getFirst();
+      assertThat(export.uri() != null).isEqualTo(unix);
+      assertThat(export.tcpUri() != null).isEqualTo(tcp);
+      var text = new StartupBanner(server, directory, "lumeo").text();
+      assertThat(text.contains("every user of this machine can use it")).isEqualTo(tcp);
+      assertThat(text.contains("volume mount")).isEqualTo(unix);
+      assertThat(text.contains("NBD    not served (--nbd none)")).isEqualTo(!unix && !tcp);
+      var running = RunningServer.find(directory).orElseThrow();
+      assertThat(running.nbdSocket() != null).isEqualTo(unix);
+      assertThat(running.nbdPort() != null).isEqualTo(tcp);
+      assertThat(LumeoInProcess.run("volume export DIR:vol0", directory).output())
+          .contains(unix ? "nbd+unix:///vol0" : "its server was started with --nbd none")
+          .doesNotContain("lumeo up");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "vol0, 0, --volume-size",
+    "vol0, 513, --volume-size",
+    "a/b, 512, invalid volume name"
+  })
+  void aFirstVolumeThatCannotBeIsRefusedBeforeThereIsAPool(
+      String name, long sizeBytes, String message) {
+    var free = ServerOptions.onFreePorts(directory);
+    assertThatThrownBy(() ->
+            LumeoServer.start(
+                new ServerOptions(
+                    directory,
+                    free.files(),
+                    free.format(),
+                    name,
+                    sizeBytes,
+                    free.nbd(),
+                    free.rest())))
+        .isInstanceOf(StorageException.InvalidArgument.class)
+        .hasMessageContaining(message);
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aSecondServerOfAPoolIsToldOfTheFirst() throws Exception {
+    try (var _ = start()) {
+      assertThatThrownBy(this::start)
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessage(
+              "%s is already served by process %d; use that server, or stop it with 'kill %2$d'",
+              directory, ProcessHandle.current().pid());
+      assertThat(RunningServer.find(directory)).isPresent();
+    }
+  }
+
+  @Test
+  void aTakenPortIsSaidAndThePoolIsLetGo(@TempDir Path other) throws Exception {
+    var free = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    LumeoServer.start(options(other, free, free)).close();
+    try (var first = start()) {
+      assertThatThrownBy(() -> LumeoServer.start(options(other, tcp(first), free)))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageStartingWith("NBD cannot listen on 127.0.0.1:%d: ", tcp(first).getPort())
+          .hasMessageEndingWith("(for example --nbd %d)", tcp(first).getPort() + 1);
+      assertThatThrownBy(() -> LumeoServer.start(options(other, free, first.restAddress())))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageContaining("REST cannot listen on 127.0.0.1:");
+      assertThat(other.resolve("server.json")).doesNotExist();
+      ThinVolumeManager.open(PoolFiles.in(other), null).close();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '^',
+      textBlock =
+          """
+          0.0.0.0:9000    | on 0.0.0.0 without TLS
+          [::]:9000       | without TLS
+          192.0.2.1:9000  | on 192.0.2.1 without TLS
+          127.0.0.1:70000 | is not an address; write it as
+          nonsense        | is not an address; write it as
+          127.0.0.1:      | is not an address; write it as
+          no.such.host.invalid:1 | the host is not known
+          """)
+  void onlyAddressesOfThisMachineAreServed(String text, String message) {
+    assertThatThrownBy(
+            () -> {
+              var address = ServerOptions.address(text);
+              options(directory, address, address).check();
+            })
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining(message);
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void whoSaysNonsenseOfNbdIsToldWhatIsPossibleThere() {
+    assertThatThrownBy(() -> NbdListeners.of("foo", directory))
+        .isInstanceOf(StorageException.InvalidArgument.class)
+        .hasMessage("'foo' is not an address; write it as 127.0.0.1:10809, 10809, unix or none");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9000", "127.0.0.1:9000", "localhost:9000", "[::1]:9000"})
+  void addressesAreReadAsPeopleWriteThem(String text) throws Exception {
+    var address = ServerOptions.address(text);
+
+    assertThat(address.getPort()).isEqualTo(9000);
+    options(directory, address, address).check();
+  }
+
+  @Test
+  void aSocketPathThatDoesNotFitIsRefused() {
+    var free = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    var options = options(directory.resolve("d".repeat(120)), free, free);
+
+    assertThatThrownBy(() -> LumeoServer.start(options))
+        .isInstanceOf(StorageException.InvalidArgument.class)
+        .hasMessageContaining("longer than 107 bytes; choose a shorter one with --socket");
+  }
+
+  /// With the time-out of 0 it would wait for ever.
+  @Test
+  void aWriteThatWaitsForSpaceDoesNotKeepItFromStopping() throws Exception {
+    var files = PoolFiles.in(directory);
+    var patient = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
+    try (var volumes = ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, patient))) {
+      volumes.createVolume("vol0", 8 << 20, Set.of(), null, null);
+    }
+    var server = start();
+    try (var client = connect(server, "vol0");
+        var waiting = connect(server, "vol0");
+        var arena = Arena.ofShared()) {
+      client.write(0, arena.allocate(4 << 20).fill((byte) 7));
+      client.flush();
+      var block = arena.allocate(65536).fill((byte) 8);
+      var write = CompletableFuture.runAsync(unchecked(() -> waiting.write(4 << 20, block)));
+      while (server.volumes().pool().mode() != PoolMode.OUT_OF_DATA_SPACE) {
+        Thread.onSpinWait();
+      }
+      assertThat(write).isNotDone();
+
+      server.close();
+
+      assertThat(write)
+          .failsWithin(Timeouts.HANG)
+          .withThrowableThat()
+          .havingRootCause()
+          .isInstanceOf(StorageException.OutOfSpace.class);
+    } finally {
+      server.close();
+    }
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
+    try (var again = start()) {
+      assertThat(read(again, "vol0")).isEqualTo(7);
+    }
+  }
+
+  private interface Request {
+    void send() throws IOException;
+  }
+
+  private static Runnable unchecked(Request request) {
+    return () -> {
+      try {
+        request.send();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    };
+  }
+
+  @Test
+  void nothingOfTheServerStaysBehind() throws Exception {
+    start().close();
+
+    try (var files = Files.list(directory)) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .containsExactlyInAnyOrder("pool.meta", "pool.data", "pool.catalog", "token");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNewPoolSaysWhenItsDiskHasLessThanItPromises(boolean less) throws Exception {
+    long bytes = less ? 2 * directory.toFile().getUsableSpace() : 1 << 20;
+    var format = format("--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
+    try (var server = LumeoServer.start(options(PoolFiles.in(directory), format))) {
+      var text = new StartupBanner(server, directory, "lumeo").text();
+
+      assertThat(text.lines().anyMatch(line -> line.matches("The disk has only .+ free: .+")))
+          .isEqualTo(less);
+    }
+    try (var server = start()) {
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
+          .doesNotContain("The disk has");
+    }
+  }
+
+  @Test
+  void theWelcomeHasCommandsThatCanBeCopied() throws Exception {
+    try (var server = start()) {
+      var text = new StartupBanner(server, directory, "bin/lumeo").text();
+
+      assertThat(text)
+          .contains("Created a pool of ")
+          .contains("nbdinfo '" + server.socketUri("vol0").orElseThrow() + "'")
+          .contains("bin/lumeo snapshot create vol0 before --dir " + directory)
+          .contains(
+              "http://127.0.0.1:"
+                  + server.restAddress().getPort()
+                  + "/api/v1/systems/_own/volumes");
+    }
+  }
+}

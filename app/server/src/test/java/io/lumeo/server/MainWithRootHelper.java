@@ -1,0 +1,41 @@
+package io.lumeo.server;
+
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.helper.RootHelperClient;
+import io.lumeo.service.local.HostConnector;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.nio.file.Path;
+
+/// `lumeo` on a host whose LVM is in the hands of a helper that a test plays: so the host outlives
+/// the process.
+final class MainWithRootHelper {
+  /// Names the helper's socket.
+  static final String HELPER = "LUMEO_TEST_HELPER";
+
+  private MainWithRootHelper() {}
+
+  public static void main(String[] arguments) {
+    var real = ProcessEnvironment.real();
+    var helper = Path.of(real.environment().apply(HELPER).orElseThrow());
+    Main.run(
+        new ProcessEnvironment(
+            real.environment(),
+            real.defaultConfiguration(),
+            real.defaultState(),
+            new HostConnector() {
+              @Override
+              public CommandRunner local(boolean sudo) {
+                return new RootHelperClient(helper, LocalCommandRunner.direct());
+              }
+
+              @Override
+              public CommandRunner ssh(String destination, boolean sudo) {
+                throw new AssertionError("there is no host " + destination);
+              }
+            },
+            real.time(),
+            real.random()),
+        arguments);
+  }
+}

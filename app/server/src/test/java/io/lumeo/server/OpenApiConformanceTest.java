@@ -1,0 +1,226 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.server.ApiDocument.Operation;
+import io.lumeo.server.ServerFixture.Reply;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Compares the server's OpenAPI document with its behavior and with the reference.
+class OpenApiConformanceTest {
+  /// What a pool of Lumeo's own, which is asked here, says that it has not. `HostChangesApiTest`
+  /// asks a host. There is no second pool or file system either: `ThirdPartyDriverTest` has them.
+  private static final Set<String> OF_HOSTS =
+      Set.of(
+          "POST /api/v1/systems/{system}/volumes/{volume}/lock",
+          "POST /api/v1/systems/{system}/volumes/{volume}/unlock",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/copy",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/compare",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
+
+  /// What it has not either, and `ClusterApiTest` asks of a cluster.
+  private static final Pattern OF_CLUSTERS =
+      Pattern.compile("/(cluster|nodes|explanation|s3-buckets|(?<=\\{system}/)files|keys)\\b");
+
+  /// Things are looked at first, then made and changed, and removed in the end.
+  private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");
+
+  @TempDir Path directory;
+
+  private ServerFixture server;
+  private ApiDocument document;
+
+  @BeforeEach
+  void serve() throws Exception {
+    server = new ServerFixture(directory);
+    document = server.document();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    server.close();
+  }
+
+  @Test
+  void allThatIsServedIsDescribedAndAllThatIsDescribedIsServed() {
+    assertThat(document.operations())
+        .extracting(Operation::toString)
+        .containsExactlyInAnyOrderElementsOf(
+            server.routes().stream()
+                .map(route -> route.method() + " " + route.template())
+                .toList());
+  }
+
+  @Test
+  void everyOperationAnswersAsItIsDescribed() throws Exception {
+    var migration = server.beginMigration();
+    var names = server.populate();
+    names.put("migration", migration);
+    var valid = new ValidRequests(names);
+    var wrong = new ArrayList<String>();
+    for (var operation : document.operations()) {
+      if (operation.toString().equals("POST /api/v1/migrations/{migration}/cancel")) {
+        var rehearsed = server.own("POST", valid.path(operation) + "?dryRun=true", "");
+        assertThat(rehearsed.status()).as(rehearsed.body()).isEqualTo(200);
+        wrong.addAll(document.flaws(operation, rehearsed));
+      }
+    }
+    for (var operation : inOrder(document.operations())) {
+      for (var flaw : flawsOfRequest(operation, valid)) {
+        wrong.add("%s, as valid-requests.txt has it: %s".formatted(operation, flaw));
+      }
+      var reply = ask(operation, valid, names);
+      var isLacking =
+          OF_HOSTS.contains(operation.toString()) || OF_CLUSTERS.matcher(operation.path()).find();
+      if (reply.status() != (isLacking ? 422 : operation.status())) {
+        wrong.add("%s answered %d: %s".formatted(operation, reply.status(), reply.body()));
+      }
+      for (var flaw : document.flaws(operation, reply)) {
+        wrong.add("%s answered what is not described: %s".formatted(operation, flaw));
+      }
+      if (reply.body().equals("[]")) {
+        wrong.add("%s answered with an empty list, which proves little".formatted(operation));
+      }
+    }
+    assertThat(wrong).isEmpty();
+    assertThat(valid.unused()).as("in valid-requests.txt, and not served").isEmpty();
+  }
+
+  /// What holds others is made first and removed last.
+  private static List<Operation> inOrder(List<Operation> operations) {
+    Comparator<Operation> order =
+        Comparator.comparingInt(operation -> METHODS.indexOf(operation.method()));
+    return operations.stream()
+        .sorted(
+            order
+                .thenComparingInt(operation ->
+                    operation.path().split("/", -1).length
+                        * (operation.method().equals("DELETE") ? -1 : 1))
+                .thenComparing(Operation::path))
+        .toList();
+  }
+
+  private List<String> flawsOfRequest(Operation operation, ValidRequests valid) {
+    var flaws = new ArrayList<>(document.flaws(operation, valid.body(operation)));
+    for (var name : operation.queries()) {
+      if (!valid.query(operation).matches(".*[?&]%s=.*".formatted(name))) {
+        flaws.add("the parameter '%s' is not tried".formatted(name));
+      }
+    }
+    return flaws;
+  }
+
+  private Reply ask(Operation operation, ValidRequests valid, Map<String, String> names)
+      throws IOException, InterruptedException {
+    var path = valid.path(operation) + valid.query(operation);
+    return switch (operation.toString()) {
+      // Only who logged in has a password to change.
+      case "PUT /api/v1/session/password" ->
+          server.ask("PUT", path, valid.body(operation), server.logIn("ada").whole());
+      // Only a browser is sent to a provider and back.
+      case "POST /api/v1/session/provider" ->
+          server.ask("POST", path, "", "Origin", server.origin());
+      // Each ends one.
+      case "POST /api/v1/migrations/{migration}/cancel",
+          "POST /api/v1/migrations/{migration}/finish" ->
+          askAboutNew("migration", server::anyMigration, operation, valid, names);
+      case "DELETE /api/v1/tasks/{task}" ->
+          askAboutNew("task", server::beginTask, operation, valid, names);
+      case "DELETE /api/v1/systems/{system}/trash/{volume}" ->
+          askAboutNew("removed", server::discard, operation, valid, names);
+      case "POST /api/v1/alerts/{alert}/remedies/{remedy}" ->
+          askAboutNew(
+              "remedy", () -> ServerFixture.remedyOf(server.awaitAlert()), operation, valid, names);
+      default -> server.own(operation.method(), path, valid.body(operation));
+    };
+  }
+
+  /// Makes something that does not last.
+  @FunctionalInterface
+  private interface Maker {
+    String make() throws IOException, InterruptedException;
+  }
+
+  /// A task may have ended, a remedy have changed, and the agent empties the trash: then there is
+  /// another one.
+  private Reply askAboutNew(
+      String name, Maker maker, Operation operation, ValidRequests valid, Map<String, String> names)
+      throws IOException, InterruptedException {
+    while (true) {
+      names.put(name, maker.make());
+      var path = valid.path(operation) + valid.query(operation);
+      var reply = server.own(operation.method(), path, "");
+      if (!Set.of(404, 409, 422).contains(reply.status())) {
+        return reply;
+      }
+    }
+  }
+
+  /// Whoever guesses a method learns which there are, and does nothing.
+  @Test
+  void otherMethodsAreRefusedAndTheRightOnesNamed() throws Exception {
+    for (var path : new TreeSet<>(document.operations().stream().map(Operation::path).toList())) {
+      var known = methods(path);
+      for (var method : List.of("GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "PROPFIND")) {
+        if (!known.contains(method)) {
+          var reply = server.own(method, path.replaceAll("[{}]", ""), "");
+          assertThat(reply.status()).as("%s %s", method, path).isEqualTo(405);
+          assertThat(reply.body()).contains("it takes " + String.join(", ", known));
+        }
+      }
+    }
+  }
+
+  /// Those that a path takes, also where it is a thing's name for another one.
+  private SortedSet<String> methods(String path) {
+    var methods = new TreeSet<String>();
+    for (var operation : document.operations()) {
+      if (path.matches(operation.path().replaceAll("\\{\\w+}", "[^/]+"))) {
+        methods.add(operation.method());
+      }
+    }
+    return methods;
+  }
+
+  @Test
+  void theManualHasEveryOperation() throws IOException {
+    var told = new TreeSet<String>();
+    for (var line : Files.readAllLines(Repository.path(Path.of("docs/reference/rest.md")))) {
+      if (line.startsWith("| `")) {
+        told.addAll(operationsOf(line.split("\\|", 3)[1]));
+      }
+    }
+    assertThat(told)
+        .isEqualTo(new TreeSet<>(document.operations().stream().map(Operation::toString).toList()));
+  }
+
+  /// `` `GET`, `POST /api/v1/users` `` are two: a method without a path is of the next.
+  private static List<String> operationsOf(String cell) {
+    var operations = new ArrayList<String>();
+    var methods = new ArrayList<String>();
+    for (var words : Pattern.compile("`([^`]+)`").matcher(cell).results().toList()) {
+      var parts = words.group(1).split(" ", 2);
+      methods.add(parts[0]);
+      if (parts.length == 2) {
+        methods.forEach(method -> operations.add(method + " " + parts[1]));
+        methods.clear();
+      }
+    }
+    return operations;
+  }
+}
