@@ -149,7 +149,7 @@
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
     <!-- Left to itself it takes as much of the processor as the tests do. So it inlines little, and takes up only what runs very often. -->
     <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000</second.compiler>
-    <!-- What makes the temporary directories of a module's tests, if not JUnit: io.lumeo.testing.InMemory where they make much durable. -->
+    <!-- What makes the temporary directories of a module's tests, if not JUnit: io.lumeo.testing.TmpfsTempDirFactory where they make much durable. -->
     <tempdir.factory/>
     <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
     <tests.jvm>

@@ -12,7 +12,7 @@
   <artifactId>consensus</artifactId>
   <description>The masters' replicated log, on Apache Ratis.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

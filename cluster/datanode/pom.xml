@@ -12,7 +12,7 @@
   <artifactId>datanode</artifactId>
   <description>Keeps replicas: write sessions, fencing, copying from other datanodes, the scrub.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>files</artifactId>
   <description>The files of a cluster: writes their bytes into segments, and reads them from the datanodes.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

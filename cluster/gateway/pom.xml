@@ -12,7 +12,7 @@
   <artifactId>gateway</artifactId>
   <description>Serves volumes: writes to all current replicas of an extent and reads from one.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>master</artifactId>
   <description>The leader role: leases, generations, failure detection, repair and garbage collection.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>metadata</artifactId>
   <description>The masters' state machine: volumes, extents, leases, placement and space, as a pure function.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

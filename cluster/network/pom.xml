@@ -12,7 +12,7 @@
   <artifactId>network</artifactId>
   <description>Requests over TLS, the cluster's certificates, and the event loop of a real process.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>node</artifactId>
   <description>The processes of a cluster: configuration, wiring, start and stop.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>store</artifactId>
   <description>The replicas on one disk: a log in front of a thin pool, with a checksum for every block.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

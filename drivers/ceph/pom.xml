@@ -12,7 +12,7 @@
   <artifactId>ceph</artifactId>
   <description>The RBD images of a Ceph cluster as a storage system.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>lvm</artifactId>
   <description>The storage driver for LVM hosts.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -13,7 +13,7 @@
   <description>Pools, thin devices and snapshots in the dm-thin format.</description>
   <properties>
     <tests.compiler>${second.compiler}</tests.compiler>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <artifactId>forecasts</artifactId>
   <description>Usage history, trends and capacity forecasts.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

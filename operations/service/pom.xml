@@ -13,7 +13,7 @@
   <description>Application services: the use cases behind the CLI, the REST API and plug-ins.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>
     <dependency>

@@ -12,7 +12,7 @@
   <artifactId>tuning</artifactId>
   <description>Storage benchmarks with fio, and recommendations.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

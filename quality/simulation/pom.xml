@@ -12,7 +12,7 @@
   <artifactId>simulation</artifactId>
   <description>A whole cluster in one thread, from a seed, under every fault.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
     <tests.compiler>${second.compiler}</tests.compiler>
     <!-- A sixth of a history's time would go into stack traces, most of which is JUnit. -->

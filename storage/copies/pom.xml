@@ -12,7 +12,7 @@
   <artifactId>copies</artifactId>
   <description>Incremental snapshot replication between systems, and backups to S3.</description>
   <properties>
-    <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
+    <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -27,7 +27,7 @@ import org.apache.log4j.Logger;
 
 /// The HDFS of `./dev bench cluster`: a namenode, four datanodes and a client, in the current
 /// directory. Reads the name of a `Row` from each line, and prints its value; with files it does what
-/// `FileJobs` does. It is run from its source, so that the build needs no Hadoop.
+/// `FileWorkloadRunner` does. It is run from its source, so that the build needs no Hadoop.
 final class MiniHdfs {
   private static final int MIB = 1 << 20;
   private static final int STREAM_MIB = 512;

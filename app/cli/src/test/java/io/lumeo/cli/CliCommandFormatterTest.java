@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.PrometheusRules;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class CliCommandFormatterTest {
   @Test
   void theRulesForPrometheusAreThoseOfTheTable() throws IOException {
     var yaml = PrometheusRules.yaml(BuiltInAlertRules.defaults());
-    var file = Repository.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
+    var file = RepositoryPaths.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
     if (Boolean.getBoolean("rewrite")) {
       Files.writeString(file, yaml);
     }

@@ -7,8 +7,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.StateException;
-import io.lumeo.testing.MetadataFile;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.MetadataFileCorruptor;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
@@ -863,7 +863,7 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
         "$(complete -p lumeo | sed 's/.*-F \\([^ ]*\\) .*/\\1/')" lumeo "${COMP_WORDS[-1]}"
         printf '%s\n' "${COMPREPLY[@]}"
         """;
-    var reply = Tool.named("bash").run("-c", press, "bash", script, line).expectSuccess().stdout();
+    var reply = ExternalTool.named("bash").run("-c", press, "bash", script, line).expectSuccess().stdout();
     return reply.lines().map(String::strip).toList();
   }
 
@@ -872,8 +872,8 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "first");
     assertThat(ok("pool", "show").out()).containsPattern("snapshot ticks left: +16777214\n");
-    new MetadataFile(directory.resolve("pool.meta"))
-        .setInSuperblock(MetadataFile.SNAPSHOT_TIME, (1 << 24) - 2);
+    new MetadataFileCorruptor(directory.resolve("pool.meta"))
+        .setInSuperblock(MetadataFileCorruptor.SNAPSHOT_TIME, (1 << 24) - 2);
 
     ok("snapshot", "create", "v", "last");
 

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class FishCompletionGeneratorIT {
   }
 
   private static List<String> completedByFish(Path script, String line) {
-    return Tool.named("fish")
+    return ExternalTool.named("fish")
         .run("--no-config", "-c", "source $argv[1]; complete -C $argv[2]", script, line)
         .expectSuccess()
         .stdout()

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ class HostConfirmationTest {
     // They need a cluster: ClusterFileCommandsTest sees them ask.
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
-    known.addAll(List.of("bucket delete", "bucket prune")); // CopiesInABucketIT sees them ask
+    known.addAll(List.of("bucket delete", "bucket prune")); // BucketBackupIT sees them ask
     known.add("migration cancel"); // MigrationCommandsTest sees it ask
     known.add("access-key revoke"); // needs a cluster: S3ClientsIT sees it ask
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
@@ -182,9 +182,9 @@ class HostConfirmationTest {
     var roomy =
         new HostFixture(
             directory,
-            ScriptedCommands.answering(command -> {
+            ScriptedCommandRunner.answering(command -> {
               programs.add(String.join(" ", command.arguments().subList(0, 2)));
-              return ScriptedCommands.success(
+              return ScriptedCommandRunner.success(
                   command.arguments().contains("vg_size,vg_free")
                       ? "2000000000000\t1000000000000"
                       : "");

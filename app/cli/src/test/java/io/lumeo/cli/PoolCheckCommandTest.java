@@ -8,7 +8,7 @@ import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.MetadataFile;
+import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
@@ -31,12 +31,12 @@ class PoolCheckCommandTest {
   @TempDir Path directory;
 
   private CommandLineFixture lumeo;
-  private MetadataFile metadata;
+  private MetadataFileCorruptor metadata;
 
   @BeforeEach
   void makeAPoolWithSomethingInIt() throws IOException {
     lumeo = new CommandLineFixture(directory);
-    metadata = new MetadataFile(directory.resolve("pool.meta"));
+    metadata = new MetadataFileCorruptor(directory.resolve("pool.meta"));
     ok("pool", "create", "--data-size", "64M");
     ok("volume", "create", "v", "1G");
     try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
@@ -83,7 +83,7 @@ class PoolCheckCommandTest {
 
   @Test
   void aMarkedPoolIsWrittenAgainOnceItIsCleared() throws Exception {
-    metadata.setInSuperblock(MetadataFile.FLAGS, 1);
+    metadata.setInSuperblock(MetadataFileCorruptor.FLAGS, 1);
     refusedBecauseOfTheMark();
     var marked = lumeo.run("pool", "check");
     assertThat(marked.out()).doesNotContain("sound").contains("--clear-needs-check");
@@ -102,7 +102,7 @@ class PoolCheckCommandTest {
 
   @Test
   void theMarkOfADamagedPoolStays() throws Exception {
-    metadata.setInSuperblock(MetadataFile.FLAGS, 1);
+    metadata.setInSuperblock(MetadataFileCorruptor.FLAGS, 1);
     metadata.damageFirstLeaf();
     var before = Files.readAllBytes(metadata.path());
 

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.MetadataFile;
+import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -116,7 +116,7 @@ class PoolConfirmationTest {
     ok("volume delete gone");
     Files.writeString(directory.resolve("dump.xml"), lumeo.run("pool", "dump").out());
     var damaged = Files.copy(directory.resolve("pool.meta"), directory.resolve("damaged"));
-    new MetadataFile(damaged).setInSuperblock(MetadataFile.FLAGS, 2);
+    new MetadataFileCorruptor(damaged).setInSuperblock(MetadataFileCorruptor.FLAGS, 2);
   }
 
   private void ok(String line) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpRequestBody;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +52,7 @@ class HostileRequestTest {
   private String exchange(String sent) throws IOException {
     var answer = new ByteArrayOutputStream();
     try (var socket = connect()) {
-      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
+      socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
       var in = socket.getInputStream();
       try {
         socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
@@ -268,7 +268,7 @@ class HostileRequestTest {
   }
 
   private static void ask(Socket socket, String text) throws IOException {
-    socket.setSoTimeout((int) Timeouts.HANG.toMillis());
+    socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
   }
 

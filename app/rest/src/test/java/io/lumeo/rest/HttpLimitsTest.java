@@ -8,7 +8,7 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -276,7 +276,7 @@ class HttpLimitsTest {
   private Socket connect(String from) throws IOException {
     var socket = new Socket();
     sockets.add(socket);
-    socket.setSoTimeout((int) Timeouts.HANG.toMillis());
+    socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
     socket.bind(new InetSocketAddress(InetAddress.ofLiteral(from), 0));
     socket.connect(api.server.address());
     return socket;

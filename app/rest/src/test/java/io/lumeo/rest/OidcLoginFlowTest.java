@@ -8,7 +8,7 @@ import io.lumeo.accounts.oidc.OidcClientConfig;
 import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.UserRole;
-import io.lumeo.testing.OpenIdProvider;
+import io.lumeo.testing.FakeOidcProvider;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -36,17 +36,17 @@ class OidcLoginFlowTest {
   /// The clock for cached provider responses.
   private final AtomicReference<Instant> time = new AtomicReference<>(Instant.now());
 
-  private OpenIdProvider other;
+  private FakeOidcProvider other;
   private RestApiFixture api;
 
   @BeforeEach
   void serve() throws Exception {
-    other = OpenIdProvider.start();
+    other = FakeOidcProvider.start();
     var client =
         new OidcClientConfig(
             other.issuer(),
-            OpenIdProvider.CLIENT,
-            () -> OpenIdProvider.SECRET,
+            FakeOidcProvider.CLIENT,
+            () -> FakeOidcProvider.SECRET,
             null,
             List.of("profile"),
             "groups");
@@ -117,7 +117,7 @@ class OidcLoginFlowTest {
     assertThat(session.get("role")).isEqualTo("viewer");
     var user = RestApiFixture.json(api.sendAsOwner("GET", "/api/v1/users/ada", ""));
     assertThat(user.get("provider")).isEqualTo(other.issuer().toString());
-    other.says("groups", List.of("staff", "storage"));
+    other.setClaims("groups", List.of("staff", "storage"));
     assertThat(RestApiFixture.json(logIn()).get("role")).isEqualTo("operator");
     assertThat(api.deeds)
         .extracting(RequestAuditEvent::verb, RequestAuditEvent::outcome, RequestAuditEvent::after)
@@ -139,7 +139,7 @@ class OidcLoginFlowTest {
     assertThat(left.statusCode()).as(left.body()).isEqualTo(200);
     assertThat(left.headers().firstValue("Set-Cookie").orElseThrow()).contains("Max-Age=0");
     var there = URI.create((String) RestApiFixture.json(left).get("address"));
-    assertThat(there.toString()).startsWith(other.issuer() + OpenIdProvider.END);
+    assertThat(there.toString()).startsWith(other.issuer() + FakeOidcProvider.END);
     var sent = api.http.send(HttpRequest.newBuilder(there).build(), BodyHandlers.ofString());
     assertThat(sent.headers().firstValue("Location")).hasValue(api.uri("/"));
   }
@@ -147,7 +147,7 @@ class OidcLoginFlowTest {
   @Test
   void logoutSucceedsWhenTheProviderIsDown() throws Exception {
     var entered = logIn();
-    other.babbles(OpenIdProvider.DISCOVERY, "<html>Down for maintenance</html>");
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, "<html>Down for maintenance</html>");
     time.set(Instant.now().plus(Duration.ofHours(2)));
 
     assertThat(end(entered).body()).isEqualTo("{\"address\":null}");
@@ -170,7 +170,7 @@ class OidcLoginFlowTest {
 
   @Test
   void aUserWithoutARoleIsRejectedAndAudited() throws Exception {
-    other.says("groups", List.of("cooks"));
+    other.setClaims("groups", List.of("cooks"));
 
     var refused = logIn();
 
@@ -206,7 +206,7 @@ class OidcLoginFlowTest {
                     attackers.cookie())
                 .statusCode())
         .isEqualTo(403);
-    assertThat(other.asked(OpenIdProvider.TOKEN)).isZero();
+    assertThat(other.requests(FakeOidcProvider.TOKEN)).isZero();
   }
 
   @Test
@@ -227,7 +227,7 @@ class OidcLoginFlowTest {
     assertThat(api.send("POST", PROVIDER, "").statusCode()).isEqualTo(422);
     assertThat(api.send("POST", PROVIDER + "?to=https://evil.example", "").statusCode())
         .isEqualTo(400);
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isZero();
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).isZero();
   }
 
   @Test
@@ -262,7 +262,7 @@ class OidcLoginFlowTest {
   @Test
   void passwordLoginWorksWhenTheProviderIsDown() throws Exception {
     api.accounts.addUser("grace", UserRole.ADMINISTRATOR, "correct horse battery");
-    other.babbles(OpenIdProvider.DISCOVERY, "<html>Down for maintenance</html>");
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, "<html>Down for maintenance</html>");
 
     var begun = send("POST", PROVIDER, "", "none=0");
 
@@ -290,6 +290,6 @@ class OidcLoginFlowTest {
     }
 
     assertThat(response.statusCode()).isEqualTo(429);
-    assertThat(other.asked(OpenIdProvider.TOKEN)).isEqualTo(50);
+    assertThat(other.requests(FakeOidcProvider.TOKEN)).isEqualTo(50);
   }
 }

@@ -14,7 +14,7 @@ import io.lumeo.rest.operations.RestResourceGroups;
 import io.lumeo.service.client.OwnerToken;
 import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -135,7 +135,7 @@ final class RestApiFixture implements AutoCloseable {
   private HttpRequest request(String method, String path, String body, String... headers) {
     var request =
         HttpRequest.newBuilder(URI.create(uri(path)))
-            .timeout(Timeouts.HANG)
+            .timeout(TestTimeouts.HANG)
             .method(method, HttpRequest.BodyPublishers.ofString(body));
     if (!body.isEmpty()) {
       request.header("Content-Type", "application/json");

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.testing.rig.SmallDisk;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -15,8 +15,8 @@ class RestServerIT extends RestServerTestBase {
   /// The roots of two file systems have the same inode, and so have a directory and its snapshot.
   @Test
   void aCopyOnAnotherFileSystemHasNoServer(@TempDir Path one, @TempDir Path other) throws Exception {
-    try (var _ = SmallDisk.mount(one, 1);
-        var _ = SmallDisk.mount(other, 1)) {
+    try (var _ = SmallTmpfs.mount(one, 1);
+        var _ = SmallTmpfs.mount(other, 1)) {
       assertThat(Files.getAttribute(other, "unix:ino"))
           .isEqualTo(Files.getAttribute(one, "unix:ino"));
       running("test").write(one);

@@ -20,8 +20,8 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -411,7 +411,7 @@ class RestServerTest extends RestServerTestBase {
   private String raw(String request) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
+      socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
@@ -462,7 +462,7 @@ class RestServerTest extends RestServerTestBase {
         .contains("lumeo_export_writes_total{export=\"v\",pool=\"pool\"} 1.0")
         .contains("lumeo_pool_mode{mode=\"write\",pool=\"pool\"} 1")
         .contains("lumeo_volume_size_bytes{kind=\"volume\",pool=\"pool\",volume=\"v\"}");
-    var dashboard = Files.readString(Repository.path(Path.of("docs/grafana/lumeo-exports.json")));
+    var dashboard = Files.readString(RepositoryPaths.path(Path.of("docs/grafana/lumeo-exports.json")));
     assertThat(Pattern.compile("lumeo_\\w+").matcher(dashboard).results())
         .isNotEmpty()
         .allSatisfy(metric -> assertThat(response.body()).contains(metric.group() + "{"));
@@ -530,7 +530,7 @@ class RestServerTest extends RestServerTestBase {
       assertThat(socket.getInputStream().read()).isEqualTo('H');
       working.acquire(2);
     }
-    assertThat(stopped.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(stopped.await(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
   /// Long work of a test.
@@ -614,7 +614,7 @@ class RestServerTest extends RestServerTestBase {
 
   private static boolean isOver(CountDownLatch latch) {
     try {
-      return latch.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
+      return latch.await(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.TlsCertificateFiles;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -136,7 +136,7 @@ class TlsListenerIT {
   }
 
   private int awaitTrust(RestApiFixture api, String name) throws Exception {
-    var deadline = System.nanoTime() + Timeouts.HANG.toNanos();
+    var deadline = System.nanoTime() + TestTimeouts.HANG.toNanos();
     while (true) {
       try {
         return livenessStatus(api, name);

@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus.DiskStatus;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class AddingDisksTest {
   private static final String ADD = "cluster add-disks " + NODE;
   private static final Map<String, String> FIRST = Map.of("name", "disk-1", "capacity", "32G");
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
 
   private ClusterFixture cluster;
@@ -59,7 +59,7 @@ class AddingDisksTest {
     configure(List.of(FIRST, disk("disk-2", empty), disk("broken", broken)));
     var own = NodeCredentials.load(datanode.certificates());
     var notAnAdministrator =
-        new NodeRestClient(own, PeerIdentity.Role.DATANODE, datanode.endpoint(), Timeouts.HANG);
+        new NodeRestClient(own, PeerIdentity.Role.DATANODE, datanode.endpoint(), TestTimeouts.HANG);
     assertThatThrownBy(() -> notAnAdministrator.post("/api/v1/disks"))
         .hasMessageContaining("administrator");
     assertThat(cluster.run(ADD).output())
@@ -70,24 +70,24 @@ class AddingDisksTest {
     assertThat(cluster.lumeo(ADD)).contains("now also uses broken");
     assertThat(cluster.lumeo(ADD)).contains("no new disk");
 
-    await().atMost(Timeouts.HANG).until(() -> disks().size() == 3);
+    await().atMost(TestTimeouts.HANG).until(() -> disks().size() == 3);
     cluster.lumeo("volume create v 1M -O replicas=1");
     cluster.write("v", 0, 7);
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .until(() ->
             disks().stream().anyMatch(it -> it.name().equals("disk-2") && it.usedBytes() > 0));
 
     configure(List.of(Map.of("name", "disk-1", "capacity", "600G"), disk("disk-2", empty), small));
     assertThat(cluster.lumeo(ADD)).contains("has grown disk-1").doesNotContain("restarts");
-    await().atMost(Timeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
+    await().atMost(TestTimeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
 
     cluster.nodes().stop(NODE);
     var foreign = directory.resolve("foreign");
     Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("disk-3", foreign)));
     cluster.nodes().start(NodeConfiguration.read(datanode.file(), PeerIdentity.Role.DATANODE));
-    await().atMost(Timeouts.HANG).until(() -> disks().getLast().name().equals("disk-3"));
+    await().atMost(TestTimeouts.HANG).until(() -> disks().getLast().name().equals("disk-3"));
     assertThat(disks().getLast().failure())
         .contains("belongs to datanode datanode-9", "owner.datanode-9@elsewhere");
     assertThat(cluster.read("v", 0)).isEqualTo(7);

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// `lumeo agent` as a process: it starts, hears its signals, and lets no second one beside it.
 @Execution(ExecutionMode.CONCURRENT)
 class AgentIT {
-  private static final int SECONDS = (int) Timeouts.HANG.toSeconds();
+  private static final int SECONDS = (int) TestTimeouts.HANG.toSeconds();
 
   @TempDir Path directory;
 

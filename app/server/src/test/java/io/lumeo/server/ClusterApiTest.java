@@ -10,7 +10,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -47,7 +47,7 @@ class ClusterApiTest {
   private ApiDocument document;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path directory) throws Exception {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws Exception {
     cluster = ClusterFixture.start(directory, 1, 3);
     var file = cluster.nodes().directory().resolve("lumeo.yaml");
     var configuration = new ConfigurationFile(file).read();

@@ -23,9 +23,9 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterBackupTest {
   private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
 
   @Test
@@ -228,11 +228,11 @@ class ClusterBackupTest {
       }
       await()
           .until(() -> {
-            admin.call(master, new FileRequest.SealForEncoding(), Timeouts.HANG);
-            return admin.call(master, new FileRequest.GetHealth(id), Timeouts.HANG).erasureCodedBytes()
+            admin.call(master, new FileRequest.SealForEncoding(), TestTimeouts.HANG);
+            return admin.call(master, new FileRequest.GetHealth(id), TestTimeouts.HANG).erasureCodedBytes()
                 > 0;
           });
-      var located = admin.call(master, new FileRequest.LocateSpans(id, 0), Timeouts.HANG);
+      var located = admin.call(master, new FileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
       var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
 
       cluster.nodes().stop(fragments.getFirst().current().getFirst().node());

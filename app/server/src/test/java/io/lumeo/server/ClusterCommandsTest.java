@@ -16,9 +16,9 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.RecordSamples;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,7 +45,7 @@ class ClusterCommandsTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path own) throws Exception {
     cluster = ClusterFixture.start(own, 3, 4);
   }
 
@@ -205,7 +205,7 @@ class ClusterCommandsTest {
         if (!node.id().equals(stopped)) {
           await()
               .untilAsserted(() ->
-                  assertThatThrownBy(() -> client.call(node.endpoint(), request, Timeouts.HANG))
+                  assertThatThrownBy(() -> client.call(node.endpoint(), request, TestTimeouts.HANG))
                       .hasMessageContaining("is revoked"));
         }
       }

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands of `lumeo client` on a real cluster.
 class ClusterFileCommandsTest {
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   static Path directory;
 
   private static ClusterFixture cluster;

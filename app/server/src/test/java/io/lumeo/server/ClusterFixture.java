@@ -36,7 +36,7 @@ import java.util.stream.Gatherers;
 
 /// A real cluster in the test's process, with the commands and the driver that manage it.
 ///
-/// Give it a directory [io.lumeo.testing.InMemory]: a disk that other tests use can take seconds
+/// Give it a directory [io.lumeo.testing.TmpfsTempDirFactory]: a disk that other tests use can take seconds
 /// for a flush, and a replica is struck for that.
 record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
   static final int BLOCK = 256 << 10;

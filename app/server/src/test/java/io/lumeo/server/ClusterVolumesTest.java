@@ -20,7 +20,7 @@ import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -49,7 +49,7 @@ class ClusterVolumesTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path own) throws Exception {
     directory = own;
     cluster = ClusterFixture.start(own, 1, 3);
   }

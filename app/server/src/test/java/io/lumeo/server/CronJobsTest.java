@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,11 +76,11 @@ class CronJobsTest {
   /// prints.
   private String run(String table, String schedule) throws IOException {
     var lines =
-        Files.readString(Repository.path(Path.of("packaging/cron", table)))
+        Files.readString(RepositoryPaths.path(Path.of("packaging/cron", table)))
             .replaceAll("/(usr/lib/lumeo|(etc|opt|backup|var/log|var/lib)/lumeofs)", root + "$0")
             .lines()
             .toList();
-    var shell = Tool.named("sh");
+    var shell = ExternalTool.named("sh");
     for (var line : lines) {
       if (line.matches("\\w+=.*")) {
         int sign = line.indexOf('=');

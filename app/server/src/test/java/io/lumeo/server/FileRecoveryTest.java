@@ -17,7 +17,7 @@ import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -148,7 +148,7 @@ class FileRecoveryTest {
   private static boolean isGone(AdminClient admin, FileSegment segment) throws IOException {
     var request = new DatanodeRequest.InspectReplicas(List.of(segment.slot().pid()));
     for (var node : admin.call(new AdminRequest.GetStatus(false)).datanodes()) {
-      var reports = admin.call(node.status().address(), request, Timeouts.HANG);
+      var reports = admin.call(node.status().address(), request, TestTimeouts.HANG);
       if (reports.replicas().getFirst().state() != ReplicaState.ABSENT) {
         return false;
       }

@@ -12,7 +12,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.rest.RequestAuditEvent;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.testing.rig.SmallDisk;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.URI;
@@ -61,7 +61,7 @@ class FullStateDiskIT {
 
   @Test
   void itStartsOnItsReserveWhichIsForDeletingAndExtending() throws Exception {
-    try (var disk = SmallDisk.mount(directory.resolve("state"), 16)) {
+    try (var disk = SmallTmpfs.mount(directory.resolve("state"), 16)) {
       Object token;
       Object other;
       try (var server = start();
@@ -170,14 +170,14 @@ class FullStateDiskIT {
     }
   }
 
-  private static void awaitDone(SmallDisk disk, Callable<Integer> request) throws Exception {
+  private static void awaitDone(SmallTmpfs disk, Callable<Integer> request) throws Exception {
     disk.fill();
     assertThat(request.call()).isEqualTo(200);
   }
 
   @Test
   void withoutAReserveItServesItsVolumesAndRefusesChanges() throws Exception {
-    try (var disk = SmallDisk.mount(directory.resolve("state"), 1)) {
+    try (var disk = SmallTmpfs.mount(directory.resolve("state"), 1)) {
       disk.fill();
       try (var server = start();
           var api = client(server);
@@ -202,7 +202,7 @@ class FullStateDiskIT {
 
   @Test
   void upAndServeSayWhatIsMissingAndWhere() throws IOException {
-    try (var disk = SmallDisk.mount(directory.resolve("disk"), 1)) {
+    try (var disk = SmallTmpfs.mount(directory.resolve("disk"), 1)) {
       lumeo("pool create --dir DIR/pool --data-size 8M --meta-size 1M");
       disk.fill();
       assertThat(
@@ -229,7 +229,7 @@ class FullStateDiskIT {
   /// The pool is on the full disk too, as 'lumeo up' has it.
   @Test
   void commandsDeleteAndExtendWithoutAServer() throws IOException {
-    try (var disk = SmallDisk.mount(directory, 20)) {
+    try (var disk = SmallTmpfs.mount(directory, 20)) {
       lumeo("up DIR --rest 0 --data-size 8M --meta-size 1M");
       lumeo("snapshot create vol0 old --dir DIR");
       for (var command :

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ class HostileInputTest {
 
   /// A sixth of them, and another sixth for the next place; all in the nightly check.
   private List<String> some(List<String> values) {
-    int sixths = Repetitions.of(1, 6);
+    int sixths = TestRepetitions.of(1, 6);
     int turn = places++;
     return IntStream.range(0, values.size())
         .filter(index -> (index + turn) % 6 < sixths)

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -78,7 +78,7 @@ class LoggingTest {
   /// As PostgreSQL's driver and the mail do.
   @Test
   void whatIsSaidToTheLogOfTheJdkIsToldToo() throws Exception {
-    var configuration = Repository.path(Path.of("app/server/src/main/lumeo/logging.properties"));
+    var configuration = RepositoryPaths.path(Path.of("app/server/src/main/lumeo/logging.properties"));
     var properties = new Properties();
     try (var text = Files.newBufferedReader(configuration)) {
       properties.load(text);

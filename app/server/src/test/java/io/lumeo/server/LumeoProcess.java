@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.PoolServerClient;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class LumeoProcess implements AutoCloseable {
 
   /// How long anything may take on a machine that has much else to do.
-  private static final int SECONDS = (int) Timeouts.HANG.toSeconds();
+  private static final int SECONDS = (int) TestTimeouts.HANG.toSeconds();
 
   private final Process process;
   private final Path directory;

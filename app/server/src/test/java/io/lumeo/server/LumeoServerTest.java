@@ -24,8 +24,8 @@ import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -161,7 +161,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = InMemory.class) Path dir)
+  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException {
     var blocks = 17_000; // more than are given back in one step
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
@@ -785,7 +785,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       server.close();
 
       assertThat(write)
-          .failsWithin(Timeouts.HANG)
+          .failsWithin(TestTimeouts.HANG)
           .withThrowableThat()
           .havingRootCause()
           .isInstanceOf(StorageException.OutOfSpace.class);

@@ -15,9 +15,9 @@ import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.MemorySegment;
@@ -50,7 +50,7 @@ class NodeApiIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root"));
   private static final String DATANODE = "datanode-1";
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   static Path directory;
 
   /// The datanodes that have been asked what they hold.
@@ -198,7 +198,7 @@ class NodeApiIT {
     script(bin.resolve("df"), "echo head; echo disk 9 9 9 $FULL% /data");
     script(bin.resolve("mail"), "echo \"mail $*\"; cat");
     var check =
-        Tool.of(
+        ExternalTool.of(
                 List.of(
                     ROOT.resolve("packaging/scripts/daily_check.sh").toString(),
                     "--logs",
@@ -248,7 +248,7 @@ class NodeApiIT {
 
     cluster.submit(List.of(new ClusterVolumeChange.Delete(cluster.volume("lopsided").uuid())));
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .until(() -> {
           admin(follower, "POST", "/api/v1/gc/run");
           return chunksOf(DATANODE).size() + chunksOf("datanode-2").size() == 2;
@@ -373,7 +373,7 @@ class NodeApiIT {
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
       var status = new AdminRequest.GetStatus(false);
       await()
-          .atMost(Timeouts.HANG)
+          .atMost(TestTimeouts.HANG)
           .until(() -> client.call(status).datanodeStats().containsAll(planted.values()));
     }
     return cluster.run("doctor").output();
@@ -415,7 +415,7 @@ class NodeApiIT {
 
   private Repaired repaired() throws IOException {
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      var status = client.call(new AdminRequest.GetStatus(false), Timeouts.HANG, Timeouts.HANG);
+      var status = client.call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
       return new Repaired(status.masters().term(), status.healing().repairedReplicas());
     }
   }
@@ -435,7 +435,7 @@ class NodeApiIT {
 
   private void awaitPlain(String path, String words) {
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .untilAsserted(() -> assertThat(plain(follower, "GET", path)).contains(words));
   }
 
@@ -464,7 +464,7 @@ class NodeApiIT {
     var words =
         new ArrayList<Object>(List.of("-sS", "--noproxy", "*", "-X", method, "-w", "%{http_code}"));
     words.addAll(List.of(more));
-    var text = Tool.named("curl").run(words.toArray()).expectSuccess().stdout();
+    var text = ExternalTool.named("curl").run(words.toArray()).expectSuccess().stdout();
     return text.substring(text.length() - 3) + " " + text.substring(0, text.length() - 3);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -200,7 +200,7 @@ class OpenApiConformanceTest {
   @Test
   void theManualHasEveryOperation() throws IOException {
     var told = new TreeSet<String>();
-    for (var line : Files.readAllLines(Repository.path(Path.of("docs/reference/rest.md")))) {
+    for (var line : Files.readAllLines(RepositoryPaths.path(Path.of("docs/reference/rest.md")))) {
       if (line.startsWith("| `")) {
         told.addAll(operationsOf(line.split("\\|", 3)[1]));
       }

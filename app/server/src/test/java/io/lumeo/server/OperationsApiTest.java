@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -476,7 +476,7 @@ class OperationsApiTest {
     var wanted =
         new ArrayList<>(List.of("event: volume", "event: pool", "event: audit", "event: system"));
     while (!wanted.isEmpty()) {
-      var line = lines.poll(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
+      var line = lines.poll(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS);
       assertThat(line).as("still to come: %s", wanted).isNotNull();
       wanted.remove(line);
     }

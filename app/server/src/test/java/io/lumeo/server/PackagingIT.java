@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ class PackagingIT {
     var text = Files.readString(UNITS.resolve(name)).replace("/usr/lib/lumeo/bin", bin);
     var unit = Files.writeString(directory.resolve(name.replace("@", "@one")), text);
 
-    var verified = Tool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
+    var verified = ExternalTool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
 
     assertThat(verified.stderr()).doesNotContain("lumeofs-");
     checkExposure(unit, 16);

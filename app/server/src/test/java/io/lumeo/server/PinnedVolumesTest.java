@@ -11,7 +11,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,7 @@ class PinnedVolumesTest {
 
   @Test
   void aPinnedVolumeNeedsTheTierReservesItsSpaceThereAndGivesItBack(
-      @TempDir(factory = InMemory.class) Path directory) throws Exception {
+      @TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));

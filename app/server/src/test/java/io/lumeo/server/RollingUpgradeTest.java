@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +34,7 @@ class RollingUpgradeTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path own) throws Exception {
     cluster = ClusterFixture.start(own, 3, 3);
     cluster.lumeo("volume create db 64M");
     cluster.write("db", 0, 7);
@@ -78,7 +78,7 @@ class RollingUpgradeTest {
               leaders.add(node.leader());
               restart(step);
             },
-            Timeouts.HANG,
+            TestTimeouts.HANG,
             () -> false);
 
     upgrade.run(upgrade.plan(true));
@@ -129,7 +129,7 @@ class RollingUpgradeTest {
 
   @Test
   void itCanBeStopped() throws Exception {
-    var upgrade = upgrade(this::restart, Timeouts.HANG, () -> !restarted.isEmpty());
+    var upgrade = upgrade(this::restart, TestTimeouts.HANG, () -> !restarted.isEmpty());
     var plan = upgrade.plan(true);
 
     assertThatThrownBy(() -> upgrade.run(plan)).hasCauseInstanceOf(StorageSystemException.Cancelled.class);

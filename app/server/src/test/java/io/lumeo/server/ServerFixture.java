@@ -9,8 +9,8 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.OpenIdProvider;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.FakeOidcProvider;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.InetAddress;
@@ -56,7 +56,7 @@ final class ServerFixture implements AutoCloseable {
           step: 10%
       """;
 
-  private final OpenIdProvider provider = OpenIdProvider.start();
+  private final FakeOidcProvider provider = FakeOidcProvider.start();
   private final HttpClient client = HttpClient.newHttpClient();
   private final LumeoServer server;
   private final String owner;
@@ -124,7 +124,7 @@ final class ServerFixture implements AutoCloseable {
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:%d%s".formatted(port(), path)))
-            .timeout(Timeouts.HANG)
+            .timeout(TestTimeouts.HANG)
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     if (!body.isEmpty()) {
@@ -179,7 +179,7 @@ final class ServerFixture implements AutoCloseable {
   /// Sends a request byte by byte, as no client would, and returns all that comes back.
   String send(String request) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
-      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
+      socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
       socket.getOutputStream().write(request.replace("{owner}", owner).getBytes(UTF_8));
       return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }

@@ -17,8 +17,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeDriver;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
@@ -153,7 +153,7 @@ class ThirdPartyDriverTest {
 
     var copy = rack().contents().volumes().getLast();
     assertThat(rack().contents().nameOf(copy)).startsWith("lower/");
-    assertThat(rack().holdsSame(copy.uuid(), rack(), maps)).isTrue();
+    assertThat(rack().hasSameContent(copy.uuid(), rack(), maps)).isTrue();
   }
 
   @Test
@@ -166,7 +166,7 @@ class ThirdPartyDriverTest {
         .contains("is now rack:lower/books, at iscsi://rack.example/", "1 MiB transferred");
 
     var moved = rack().contents().volume("lower/books").orElseThrow();
-    assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
+    assertThat(rack().hasSameContent(moved.uuid(), rack(), old)).isTrue();
   }
 
   @Test
@@ -219,7 +219,7 @@ class ThirdPartyDriverTest {
         .asInstanceOf(MAP)
         .containsEntry("volume", "rack:lower/books")
         .containsEntry("address", moved.attributes().address());
-    assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
+    assertThat(rack().hasSameContent(moved.uuid(), rack(), old)).isTrue();
     assertThat(api.list("/policies")).isEmpty();
     assertThat(api.list("/audit?verb=migration.finish&result=done&actor=owner")).hasSize(1);
     assertThat(api.list("/audit?verb=hook.stop")).isEmpty();
@@ -503,7 +503,7 @@ class ThirdPartyDriverTest {
 
   // --- the system
 
-  private MemorySystem rack() {
+  private InMemoryStorageSystem rack() {
     return FakeDriver.opened("rack", directory.resolve("state"));
   }
 
@@ -580,11 +580,11 @@ class ThirdPartyDriverTest {
 
           @Override
           public CommandRunner local(boolean sudo) {
-            return ScriptedCommands.answering(command -> {
+            return ScriptedCommandRunner.answering(command -> {
               if (command.program().equals("kill")) {
                 reload();
               }
-              return ScriptedCommands.success("");
+              return ScriptedCommandRunner.success("");
             });
           }
 

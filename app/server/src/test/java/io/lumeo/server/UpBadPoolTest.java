@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.MetadataFile;
+import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -35,12 +35,12 @@ class UpBadPoolTest {
   @TempDir Path directory;
 
   private PoolFiles files;
-  private MetadataFile metadata;
+  private MetadataFileCorruptor metadata;
 
   @BeforeEach
   void makeAPool() throws IOException {
     files = PoolFiles.in(directory);
-    metadata = new MetadataFile(files.metadata());
+    metadata = new MetadataFileCorruptor(files.metadata());
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 8L * MIB, 0, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(files, format)) {
       volumes.createVolume("v", 1L << 30, Set.of("kept"), null, null);
@@ -103,14 +103,14 @@ class UpBadPoolTest {
   @Test
   void versionsOneAndThreeAreRefused() throws IOException {
     for (int version : new int[] {1, 3}) {
-      metadata.setInSuperblock(MetadataFile.VERSION, version);
+      metadata.setInSuperblock(MetadataFileCorruptor.VERSION, version);
       refused(13, "version " + version);
     }
   }
 
   @Test
   void anUnknownIncompatibleFeatureIsRefused() throws IOException {
-    metadata.setInSuperblock(MetadataFile.INCOMPATIBLE_FEATURES, 0x80);
+    metadata.setInSuperblock(MetadataFileCorruptor.INCOMPATIBLE_FEATURES, 0x80);
     refused(13, "feature");
   }
 

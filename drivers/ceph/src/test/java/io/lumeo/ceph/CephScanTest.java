@@ -17,7 +17,7 @@ import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -247,7 +247,7 @@ class CephScanTest {
 
   @Test
   void scansWorkWithoutAManager() throws StorageSystemException {
-    var denied = inventoryWhere("pg", ScriptedCommands.failure(13, "Error EACCES: access denied"));
+    var denied = inventoryWhere("pg", ScriptedCommandRunner.failure(13, "Error EACCES: access denied"));
     assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);
 
     warn("MGR_DOWN", "no active mgr", true);
@@ -292,7 +292,7 @@ class CephScanTest {
   private Inventory inventoryWhere(String word, CommandResult first) throws StorageSystemException {
     var isFirst = new AtomicBoolean(true);
     var changed =
-        ScriptedCommands.answering(
+        ScriptedCommandRunner.answering(
             it -> it.arguments().contains(word) && isFirst.getAndSet(false) ? first : host.run(it));
     host.populate("rbd", 1);
     return CephTestClient.of(changed, Map.of(), state, InstantSource.system()).system().inventory();
@@ -315,7 +315,7 @@ class CephScanTest {
 
   @Test
   void sizesThatCannotBeCountedCostNoInventory() throws StorageSystemException {
-    var seen = inventoryWhere("du", ScriptedCommands.failure(5, "rbd: du failed: (5) I/O error"));
+    var seen = inventoryWhere("du", ScriptedCommandRunner.failure(5, "rbd: du failed: (5) I/O error"));
 
     assertThat(seen.volumes()).hasSize(2).allMatch(volume -> volume.data() == null);
     assertThat(seen.warnings()).singleElement().asString().contains("cannot measure");
@@ -360,8 +360,8 @@ class CephScanTest {
           .hasMessageNotContaining(KEY);
     }
     var quoting =
-        ScriptedCommands.answering(
-            _ -> ScriptedCommands.failure(1, "[errno 13] cannot parse: key = " + KEY));
+        ScriptedCommandRunner.answering(
+            _ -> ScriptedCommandRunner.failure(1, "[errno 13] cannot parse: key = " + KEY));
     var system = CephTestClient.of(quoting, Map.of(), state, InstantSource.system()).system();
     assertThatThrownBy(system::inventory).isInstanceOf(Denied.class).hasMessageNotContaining(KEY);
   }
@@ -374,17 +374,17 @@ class CephScanTest {
         [errno 13] RADOS permission denied (error connecting to the cluster)
         """;
 
-    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(1, said)))
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommandRunner.failure(1, said)))
         .isInstanceOf(Denied.class)
         .hasMessageStartingWith("the keyring /etc/k is missing on ");
     var unreadable = said.replace("(2) No such file or directory", "(13) Permission denied");
-    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(1, unreadable)))
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommandRunner.failure(1, unreadable)))
         .hasMessageEndingWith("check the user, its keyring and its capabilities");
   }
 
   @Test
   void aSignalIsNotCephsFailure() {
-    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(143, "")))
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommandRunner.failure(143, "")))
         .hasMessageContaining("was interrupted by a signal");
   }
 
@@ -402,7 +402,7 @@ class CephScanTest {
   void unparsableOutputIsNotAnEmptyCluster() throws StorageSystemException {
     var odd =
         CephTestClient.of(
-            ScriptedCommands.answering(_ -> ScriptedCommands.success("{}")),
+            ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("{}")),
             Map.of(),
             state,
             InstantSource.system());

@@ -8,7 +8,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.PaddedDigest;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -189,19 +189,19 @@ final class InMemoryCeph implements CommandRunner {
         for (var rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
           command.streams().sink().write(rest);
         }
-        return ScriptedCommands.success("");
+        return ScriptedCommandRunner.success("");
       }
-      return ScriptedCommands.success(
+      return ScriptedCommandRunner.success(
           switch (answer) {
             case byte[] bytes -> new String(bytes, StandardCharsets.ISO_8859_1);
             case String text -> text;
             default -> Json.writeString(answer);
           });
     } catch (Errno e) {
-      return ScriptedCommands.failure(
+      return ScriptedCommandRunner.failure(
           e.number, "rbd: it failed: (%d) as errno says".formatted(e.number));
     } catch (IOException _) {
-      return ScriptedCommands.failure(141, "");
+      return ScriptedCommandRunner.failure(141, "");
     }
   }
 

@@ -4,8 +4,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.testing.rig.CephRig;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.CephTestCluster;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,11 +15,11 @@ import java.util.Set;
 
 /// A client of a real Ceph with a kernel of its own, which maps images by its RBD client or by
 /// `rbd-nbd`. A guest is slow, so what only asks or tells the cluster runs on this host.
-record RbdClientVm(CephRig rig, KernelRig guest) implements CommandRunner, AutoCloseable {
+record RbdClientVm(CephTestCluster rig, UserModeLinuxGuest guest) implements CommandRunner, AutoCloseable {
   private static final Set<String> PROGRAMS = Set.of("rbd", "rados", "ceph");
 
-  static RbdClientVm boot(CephRig rig) throws IOException {
-    var host = new RbdClientVm(rig, KernelRig.bootConnected());
+  static RbdClientVm boot(CephTestCluster rig) throws IOException {
+    var host = new RbdClientVm(rig, UserModeLinuxGuest.bootConnected());
     try {
       host.guest.loadRbd();
       // The guest does not see a directory in this host's memory.

@@ -19,10 +19,10 @@ import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.ScriptedCommands;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.Transcript;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,18 +45,18 @@ class RealCephIT extends CephDriverContract {
   /// Each scan costs a second of CPU time.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
-  private CephRig rig;
+  private CephTestCluster rig;
   private Path directory;
 
-  CephRig.Release release() {
-    return CephRig.Release.INSTALLED;
+  CephTestCluster.Release release() {
+    return CephTestCluster.Release.INSTALLED;
   }
 
   @Override
   CephTestClient open(Path own) throws Exception {
     directory = own;
-    rig = CephRig.start(own.resolve("c"), release());
-    return client(rig.commands(), CephRig.POOL);
+    rig = CephTestCluster.start(own.resolve("c"), release());
+    return client(rig.commands(), CephTestCluster.POOL);
   }
 
   private CephTestClient client(CommandRunner host, String pool) throws StorageSystemException {
@@ -78,7 +78,7 @@ class RealCephIT extends CephDriverContract {
   /// A host on which the programs of Ceph are changed before they run.
   private CommandRunner changing(UnaryOperator<List<String>> change) {
     var real = rig.commands();
-    return ScriptedCommands.answering(it -> {
+    return ScriptedCommandRunner.answering(it -> {
       try {
         return real.run(JsonRecordMapper.with(it, "arguments", change.apply(it.arguments())));
       } catch (HostCommandException | InterruptedException e) {
@@ -109,7 +109,7 @@ class RealCephIT extends CephDriverContract {
     CephSettings.of("ceph", rig.options())
         .connectionOptions()
         .forEach((option, value) -> identity.addAll(List.of("--" + option, value)));
-    var transcript = new Transcript();
+    var transcript = new CommandTranscript();
 
     RecordedCephTest.expectTheExample(
         transcript.recording(
@@ -189,7 +189,7 @@ class RealCephIT extends CephDriverContract {
   @Test
   void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageSystemException {
     rig.createPool("headers");
-    rig.createCodedPool("coded");
+    rig.createErasureCodedPool("coded");
     rig.rbd("create", "--size", SIZE + "B", "--data-pool=coded", "headers/db");
     var ceph = client(rig.commands(), "headers");
     ceph.write("headers/db", 4 * MIB - 4096, (int) (2 * MIB), 1);
@@ -219,7 +219,7 @@ class RealCephIT extends CephDriverContract {
   @Test
   void mountedFileSystemsGrowWithTheirImagesAndAreTrimmed() throws Exception {
     try (var host = RbdClientVm.boot(rig)) {
-      var ceph = client(host, CephRig.POOL);
+      var ceph = client(host, CephTestCluster.POOL);
       for (var kind : List.of("krbd-ext4", "krbd-xfs", "nbd-ext4")) {
         var image = ceph.createFrom(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
         host.mountNew("rbd/" + kind, kind.replaceAll("-.*", ""), kind.replaceAll(".*-", ""));
@@ -286,10 +286,10 @@ class RealCephIT extends CephDriverContract {
   /// How far the writer had come in a snapshot of an ext4, which must have been frozen.
   private long countedInClean(String spec) throws IOException {
     var file = export(spec);
-    assertThat(Tool.named("dumpe2fs").run("-h", file).expectSuccess().stdout())
+    assertThat(ExternalTool.named("dumpe2fs").run("-h", file).expectSuccess().stdout())
         .contains("has_journal")
         .doesNotContain("needs_recovery");
-    Tool.named("e2fsck").run("-fn", file).expectSuccess();
-    return Tool.named("debugfs").run("-R", "cat count", file).stdout().lines().count();
+    ExternalTool.named("e2fsck").run("-fn", file).expectSuccess();
+    return ExternalTool.named("debugfs").run("-R", "cat count", file).stdout().lines().count();
   }
 }

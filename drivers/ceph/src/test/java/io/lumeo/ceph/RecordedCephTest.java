@@ -14,8 +14,8 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.CommandTranscript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -30,7 +30,7 @@ class RecordedCephTest {
   static final String POOL = "example";
 
   static Path fileOf(String release) {
-    return Repository.root()
+    return RepositoryPaths.root()
         .resolve(
             "drivers/ceph/src/test/resources/io/lumeo/ceph/ceph%s.transcript".formatted(release));
   }
@@ -38,7 +38,7 @@ class RecordedCephTest {
   @ParameterizedTest
   @ValueSource(strings = {"16", "18"})
   void theExampleIsUnderstood(String release, @TempDir Path state) throws Exception {
-    expectTheExample(Transcript.read(fileOf(release)).replay(), state);
+    expectTheExample(CommandTranscript.read(fileOf(release)).replay(), state);
   }
 
   /// Of the pool that [RealCephIT] makes.

@@ -11,8 +11,8 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
-import io.lumeo.testing.ScriptedCommands;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.CommandTranscript;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,14 +26,14 @@ import org.junit.jupiter.api.Test;
 class DeviceFaultsTest {
   private static final String MAIN_DEVICE_BYTES = "943718400";
 
-  private final Transcript recorded = Transcript.ofLvmHost("debian12.transcript");
+  private final CommandTranscript recorded = CommandTranscript.ofLvmHost("debian12.transcript");
   private final Map<String, String> answers = new HashMap<>(Map.of("lsblk", "{}"));
   private String deviceBytes = MAIN_DEVICE_BYTES;
   private String warnings = "";
   private final LvmSystem system =
       new LvmSystem(
           "host",
-          ScriptedCommands.answering(this::answer),
+          ScriptedCommandRunner.answering(this::answer),
           Path.of("/nowhere"),
           LvmDriverConfig.defaults(),
           InstantSource.fixed(Instant.EPOCH),
@@ -44,7 +44,7 @@ class DeviceFaultsTest {
     var answer =
         recorded
             .answer(command)
-            .orElseGet(() -> ScriptedCommands.success(answers.getOrDefault(command.program(), "")));
+            .orElseGet(() -> ScriptedCommandRunner.success(answers.getOrDefault(command.program(), "")));
     return command.arguments().contains("fullreport")
         ? new CommandResult(
             0,

@@ -11,7 +11,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public final class ExampleHost {
 
   private ExampleHost() {}
 
-  public static KernelRig boot(Path directory) throws IOException {
+  public static UserModeLinuxGuest boot(Path directory) throws IOException {
     var disks = new ArrayList<Path>();
     for (int i = 0; i < DISK_BYTES.length; i++) {
       var disk = directory.resolve("disk" + i);
@@ -37,7 +37,7 @@ public final class ExampleHost {
       }
       disks.add(disk);
     }
-    var guest = KernelRig.boot(disks);
+    var guest = UserModeLinuxGuest.boot(disks);
     guest.loadRaid();
     guest.shell(SETUP).expectSuccess();
     return guest;

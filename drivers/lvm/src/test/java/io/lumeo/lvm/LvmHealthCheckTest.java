@@ -19,8 +19,8 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.ScriptedCommands;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.CommandTranscript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -39,10 +39,10 @@ class LvmHealthCheckTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void includesLvmSpecificState(String recording) throws StorageSystemException {
-    var recorded = Transcript.ofLvmHost(recording);
+    var recorded = CommandTranscript.ofLvmHost(recording);
     var checkup =
         checkup(
-            ScriptedCommands.answering(
+            ScriptedCommandRunner.answering(
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var state = checkup.state();
     var host =
@@ -80,10 +80,10 @@ class LvmHealthCheckTest {
 
   @Test
   void backupsAreKnownByTheirSequence() throws StorageSystemException {
-    var recorded = Transcript.ofLvmHost("debian12.transcript");
+    var recorded = CommandTranscript.ofLvmHost("debian12.transcript");
     var checkup =
         checkup(
-            ScriptedCommands.answering(
+            ScriptedCommandRunner.answering(
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var backups = checkup.backups();
     assertThat(backups.enabled()).isTrue();
@@ -96,10 +96,10 @@ class LvmHealthCheckTest {
   /// The doctor's tests cover the message of each check.
   @Test
   void everyWarningAndFaultIsAProblem() throws StorageSystemException {
-    var recorded = Transcript.ofLvmHost("debian12.transcript");
+    var recorded = CommandTranscript.ofLvmHost("debian12.transcript");
     var seen =
         checkup(
-            ScriptedCommands.answering(
+            ScriptedCommandRunner.answering(
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var faults =
         Stream.of(DeviceFaultDetector.DeviceFault.Kind.values())
@@ -130,11 +130,11 @@ class LvmHealthCheckTest {
   private static CommandResult backups(HostCommand command) {
     return switch (command.program()) {
       case "lvm" ->
-          ScriptedCommands.success(
+          ScriptedCommandRunner.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/var/lib/lvm/archive\"\n");
-      case "lsblk" -> ScriptedCommands.success("{}");
-      case "grep" -> ScriptedCommands.success("/etc/lvm/backup/main\0\tseqno = 17\nodd line\n");
-      case "find" -> ScriptedCommands.success("/var/lib/lvm/archive/a.vg\n/x/b.vg\n\n");
+      case "lsblk" -> ScriptedCommandRunner.success("{}");
+      case "grep" -> ScriptedCommandRunner.success("/etc/lvm/backup/main\0\tseqno = 17\nodd line\n");
+      case "find" -> ScriptedCommandRunner.success("/var/lib/lvm/archive/a.vg\n/x/b.vg\n\n");
       default -> throw new AssertionError("not recorded: " + command);
     };
   }

@@ -7,7 +7,7 @@ import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.testing.ManyVolumes;
+import io.lumeo.testing.SyntheticLvmHost;
 import java.time.InstantSource;
 import java.util.HashSet;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class SyntheticLvmHostTest {
 
   @Test
   void readsTenThousandDistinctVolumes() throws StorageSystemException {
-    var host = new ManyVolumes(COUNT);
+    var host = new SyntheticLvmHost(COUNT);
     var state = new LvmStateReader(host, InstantSource.system()).read();
     var inventory = LvmInventoryMapper.of("many", state);
     assertThat(inventory.volumes()).hasSize(COUNT);

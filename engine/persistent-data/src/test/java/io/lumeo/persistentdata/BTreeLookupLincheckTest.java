@@ -4,8 +4,8 @@ import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.f
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repetitions;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -137,7 +137,7 @@ public final class BTreeLookupLincheckTest {
   @Nightly
   void lookupsAreCorrectInEveryInterleaving() {
     new ModelCheckingOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
+        .invocationTimeout$lincheck(TestTimeouts.HANG.toMillis()) // the default is 20 s
         .iterations(6)
         .invocationsPerIteration(40)
         .threads(2)
@@ -160,8 +160,8 @@ public final class BTreeLookupLincheckTest {
   @Test
   void manyThreadsLookUpWhileATreeChanges() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
-        .iterations(Repetitions.of(2, 6))
+        .invocationTimeout$lincheck(TestTimeouts.HANG.toMillis()) // the default is 20 s
+        .iterations(TestRepetitions.of(2, 6))
         .invocationsPerIteration(100)
         .threads(3)
         .actorsPerThread(4)

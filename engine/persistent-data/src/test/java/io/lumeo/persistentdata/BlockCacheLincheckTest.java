@@ -3,8 +3,8 @@ package io.lumeo.persistentdata;
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repetitions;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -104,7 +104,7 @@ public final class BlockCacheLincheckTest {
   @Nightly
   void everyInterleavingReadsCurrentBytes() {
     new ModelCheckingOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
+        .invocationTimeout$lincheck(TestTimeouts.HANG.toMillis()) // the default is 20 s
         .iterations(12)
         .invocationsPerIteration(300)
         .threads(3)
@@ -119,8 +119,8 @@ public final class BlockCacheLincheckTest {
   @Test
   void manyThreadsReadCurrentBytes() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
-        .iterations(Repetitions.of(2, 5))
+        .invocationTimeout$lincheck(TestTimeouts.HANG.toMillis()) // the default is 20 s
+        .iterations(TestRepetitions.of(2, 5))
         .invocationsPerIteration(500)
         .threads(3)
         .actorsPerThread(4)

@@ -3,8 +3,8 @@ package io.lumeo.persistentdata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.PowerCut;
-import io.lumeo.testing.PowerSupply;
+import io.lumeo.testing.PowerCutException;
+import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -22,13 +22,13 @@ class PoolCrashTest {
   @SeededTest(seeds = 3, nightly = 10)
   void crashLeavesTheLastCommitIntact(Random random) throws IOException {
     long seed = random.nextLong();
-    var uncut = new History(seed, new PowerSupply());
+    var uncut = new History(seed, new SimulatedPowerSupply());
     uncut.run();
     for (long operation = 1; operation <= uncut.power.operations(); operation++) {
-      var history = new History(seed, new PowerSupply().cutAt(operation));
+      var history = new History(seed, new SimulatedPowerSupply().cutAt(operation));
       try {
         history.run();
-      } catch (PowerCut cut) {
+      } catch (PowerCutException cut) {
         history.assertSurvives(random);
       }
     }
@@ -36,7 +36,7 @@ class PoolCrashTest {
 
   private static final class History {
     private final Random random;
-    private final PowerSupply power;
+    private final SimulatedPowerSupply power;
     private final CrashingDisk disk;
 
     /// The trees' entries at the last completed commit, and in the one that is being written.
@@ -44,7 +44,7 @@ class PoolCrashTest {
 
     private List<Map<Long, Long>> sealed = List.of();
 
-    History(long seed, PowerSupply power) {
+    History(long seed, SimulatedPowerSupply power) {
       this.random = new Random(seed);
       this.power = power;
       this.disk = new CrashingDisk(DISK_BYTES, power);

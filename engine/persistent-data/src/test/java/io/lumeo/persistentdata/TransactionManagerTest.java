@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -176,11 +176,11 @@ class TransactionManagerTest {
     transaction.decrement(block.block());
     transaction.newBlock(BlockKind.SUPERBLOCK);
     var sealed = transaction.seal();
-    disk.inject(Fault.atNth(Fault.Operation.FLUSH, 1));
+    disk.inject(DiskFault.atNth(DiskFault.Operation.FLUSH, 1));
 
     assertThatThrownBy(() -> sealed.write(superblock)).isInstanceOf(IOException.class);
 
-    disk.inject(Fault.NONE);
+    disk.inject(DiskFault.NONE);
     var reopened = TransactionManager.open(disk, root, CACHE_BYTES);
     assertThat(reopened.read(block.block(), BlockKind.SUPERBLOCK).get(LittleEndian.U64, 100))
         .isOne();

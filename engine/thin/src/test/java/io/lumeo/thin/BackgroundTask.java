@@ -1,6 +1,6 @@
 package io.lumeo.thin;
 
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -9,7 +9,7 @@ import java.util.concurrent.TimeoutException;
 
 /// A task that runs concurrently with a test and propagates its failure.
 public final class BackgroundTask implements AutoCloseable {
-  private static final long TIMEOUT_SECONDS = Timeouts.HANG.toSeconds();
+  private static final long TIMEOUT_SECONDS = TestTimeouts.HANG.toSeconds();
 
   /// The task's body.
   @FunctionalInterface

@@ -3,7 +3,7 @@ package io.lumeo.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.ThinTools;
 import java.io.IOException;
@@ -38,7 +38,7 @@ class CrashImagesIT {
     int[] seen = {0};
     int[] looked = {0};
     metadata.inject((operation, _, _) -> {
-      if (operation != Fault.Operation.READ && seen[0]++ % SAMPLE == 0) {
+      if (operation != DiskFault.Operation.READ && seen[0]++ % SAMPLE == 0) {
         looked[0]++;
         expectClean(metadata.crash(new Random(random.nextLong())));
       }
@@ -46,7 +46,7 @@ class CrashImagesIT {
     for (int step = 0; step < STEPS || looked[0] < MIN_IMAGES; step++) {
       model.step();
     }
-    metadata.inject(Fault.NONE);
+    metadata.inject(DiskFault.NONE);
     
     pool.close();
   }

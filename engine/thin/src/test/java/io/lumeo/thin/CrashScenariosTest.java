@@ -6,7 +6,7 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.PowerSupply;
+import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class CrashScenariosTest {
   @SeededTest(seeds = 40)
   @DisplayName("aborting-during-io")
   void flushedWritesSurviveACrashDuringConcurrentIo(Random random) throws IOException {
-    var power = new PowerSupply();
+    var power = new SimulatedPowerSupply();
     var metadata = new CrashingDisk(4 << 20, power);
     var data = new CrashingDisk(256L * BLOCK, power);
     ThinPool.format(metadata, data, BLOCK);

@@ -2,7 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ public final class CrashingDirectory {
   /// The directory's states since its last sync, oldest first.
   private final List<Map<String, Content>> past = new ArrayList<>();
 
-  private Fault fault = Fault.NONE;
+  private DiskFault fault = DiskFault.NONE;
 
   public CrashingDirectory() {
     this(Map.of());
@@ -96,7 +96,7 @@ public final class CrashingDirectory {
   }
 
   /// Passes all later operations on the directory and its files to `fault`.
-  public void inject(Fault looking) {
+  public void inject(DiskFault looking) {
     fault = looking;
     names.inject(looking);
     now.values().forEach(content -> content.disk.inject(looking));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;

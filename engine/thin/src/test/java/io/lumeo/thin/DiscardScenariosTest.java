@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import org.junit.jupiter.api.DisplayName;
@@ -63,7 +63,7 @@ class DiscardScenariosTest {
   @DisplayName("the matrix of upper and lower support, a data device that does not discard")
   void aDataDeviceThatCannotDiscardHarmsNothing(DiscardMode mode) throws IOException {
     try (var scenario = new ThinPoolFixture(16, PoolOptions.DEFAULT.withDiscard(mode))) {
-      scenario.data.inject(Fault.always(Operation.DISCARD));
+      scenario.data.inject(DiskFault.always(Operation.DISCARD));
       discardHalf(scenario, mode);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
       assertThat(scenario.pool().status().needsCheck()).isFalse();
@@ -142,7 +142,7 @@ class DiscardScenariosTest {
       scenario.data.inject(gate);
       try (var clearing = BackgroundTask.run(() -> clear(device, way, 100, before - 100))) {
         gate.awaitArrival();
-        scenario.data.inject(Fault.NONE);
+        scenario.data.inject(DiskFault.NONE);
         scenario.pool().changeSettings(new ThinId(0), state -> state.resize(3 * BLOCK));
         device.write(before, bytes(7, BLOCK - 5000));
         gate.open();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.Mounts;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.TestMountCleaner;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -32,7 +32,7 @@ class DiskFullAuditorIT {
 
   @BeforeEach
   void mount() {
-    Tool.named("mount")
+    ExternalTool.named("mount")
         .run("-t", "tmpfs", "-o", "size=1m", "lumeo-test", directory)
         .expectSuccess();
     files = PoolFiles.in(directory);
@@ -40,7 +40,7 @@ class DiskFullAuditorIT {
 
   @AfterEach
   void unmount() {
-    Mounts.unmount(directory);
+    TestMountCleaner.unmount(directory);
   }
 
   private static ThinVolumeManager.FormatOptions format(long metadataBytes) {

@@ -1,11 +1,11 @@
 package io.lumeo.thin;
 
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import java.util.EnumMap;
 import java.util.Map;
 
 /// Counts a disk's operations. Install it with `disk.inject`.
-public final class DiskIoCounter implements Fault {
+public final class DiskIoCounter implements DiskFault {
   private final Map<Operation, Long> operations = new EnumMap<>(Operation.class);
   private final Map<Operation, Long> bytes = new EnumMap<>(Operation.class);
 

@@ -1,15 +1,15 @@
 package io.lumeo.thin;
 
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /// Blocks one kind of disk operation until it is opened. Install it with `disk.inject`.
-final class DiskOperationGate implements Fault {
-  private static final long TIMEOUT_SECONDS = Timeouts.HANG.toSeconds();
+final class DiskOperationGate implements DiskFault {
+  private static final long TIMEOUT_SECONDS = TestTimeouts.HANG.toSeconds();
 
   private final Operation kind;
   private final CountDownLatch arrived = new CountDownLatch(1);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.Mounts;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.TestMountCleaner;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -30,7 +30,7 @@ class HostSpaceIT {
 
   @AfterEach
   void unmount() {
-    Mounts.unmount(directory);
+    TestMountCleaner.unmount(directory);
   }
 
   @ParameterizedTest
@@ -44,7 +44,7 @@ class HostSpaceIT {
   })
   void mappedBlocksAreFullyWritableOnAFullFileSystem(
       int mebibytes, int blockKibibytes, boolean zeroNewBlocks) throws IOException {
-    Tool.named("mount")
+    ExternalTool.named("mount")
         .run("-t", "tmpfs", "-o", "size=" + mebibytes + "m", "lumeo-test", directory)
         .expectSuccess();
     long block = (long) blockKibibytes << 10;

@@ -5,8 +5,8 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ class ManyDevicesTest {
 
       assertThat(traffic.operations(Operation.READ) - before).isLessThan(20);
     }
-    metadata.inject(Fault.NONE);
+    metadata.inject(DiskFault.NONE);
   }
 
   @Test

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -233,7 +233,7 @@ class MetadataResizeScenariosTest {
       });
       scenario.pool().delete(new ThinId(1));
       scenario.pool().commit();
-      scenario.metadata.inject(Fault.NONE);
+      scenario.metadata.inject(DiskFault.NONE);
       assertThat(crashes[0]).isGreaterThan(2);
     }
   }
@@ -334,7 +334,7 @@ class MetadataResizeScenariosTest {
       try {
         pool.createSnapshots(pairs);
       } finally {
-        scenario.data.inject(Fault.NONE);
+        scenario.data.inject(DiskFault.NONE);
       }
 
       assertThat(used[0]).isTrue();

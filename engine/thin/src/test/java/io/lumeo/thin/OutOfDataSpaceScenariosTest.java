@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -521,7 +521,7 @@ class OutOfDataSpaceScenariosTest {
         first.join();
       }
       assertThat(scenario.pool().details(new ThinId(0)).mappedBlocks()).isEqualTo(2);
-      scenario.data.inject(Fault.atNth(Operation.WRITE, 1));
+      scenario.data.inject(DiskFault.atNth(Operation.WRITE, 1));
       device.discard(0, BLOCK);
       assertThatThrownBy(() -> device.write(3 * BLOCK, bytes(1, BLOCK)))
           .hasMessageContaining("injected");
@@ -624,7 +624,7 @@ class OutOfDataSpaceScenariosTest {
         assertThat(scenario.eventsOf(PoolEvent.ExtensionFailed.class))
             .containsExactly(new PoolEvent.ExtensionFailed("the disk below is full"));
 
-        scenario.data.inject(Fault.NONE);
+        scenario.data.inject(DiskFault.NONE);
         scenario.clock.advance(AutoExtender.MAX_BACKOFF);
         writer.join();
       }

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -62,8 +62,8 @@ class PoolCommitTest {
             }
           });
       assertThatThrownBy(device::flush).isInstanceOf(OutOfMemoryError.class);
-      scenario.data.inject(Fault.NONE);
-      scenario.metadata.inject(Fault.NONE);
+      scenario.data.inject(DiskFault.NONE);
+      scenario.metadata.inject(DiskFault.NONE);
       assertThatThrownBy(device::flush).isInstanceOf(IOException.class);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.READ_ONLY);
     }
@@ -189,7 +189,7 @@ class PoolCommitTest {
       device.write(0, bytes(1, BLOCK));
       var first = new DiskOperationGate(Operation.FLUSH);
       var third = new DiskOperationGate(Operation.FLUSH);
-      scenario.data.inject(onSuccessiveFlushes(first, Fault.NONE, third));
+      scenario.data.inject(onSuccessiveFlushes(first, DiskFault.NONE, third));
       var writers = new ArrayList<>(List.of(BackgroundTask.run(device::flush)));
       first.awaitArrival();
       device.write(0, bytes(2, 512));
@@ -222,7 +222,7 @@ class PoolCommitTest {
     var device = scenario.create(0, 64);
     device.write(0, bytes(1, BLOCK));
     var gate = new DiskOperationGate(Operation.FLUSH);
-    scenario.data.inject(onSuccessiveFlushes(gate, Fault.atNth(Operation.FLUSH, 1)));
+    scenario.data.inject(onSuccessiveFlushes(gate, DiskFault.atNth(Operation.FLUSH, 1)));
     var first = BackgroundTask.run(device::flush);
     gate.awaitArrival();
     device.write(BLOCK, bytes(2, BLOCK));
@@ -239,7 +239,7 @@ class PoolCommitTest {
   }
 
   /// Applies the n-th argument to the n-th flush.
-  private static Fault onSuccessiveFlushes(Fault... faults) {
+  private static DiskFault onSuccessiveFlushes(DiskFault... faults) {
     var left = new ConcurrentLinkedQueue<>(List.of(faults));
     return (operation, offset, length) -> {
       if (operation == Operation.FLUSH && !left.isEmpty()) {
@@ -529,7 +529,7 @@ class PoolCommitTest {
   void aFailedWriteToANewBlockLeavesTheHoleAndTheBlockFree() throws IOException {
     try (var scenario = new ThinPoolFixture(2)) {
       var device = scenario.create(0, 2);
-      scenario.data.inject(Fault.atNth(Operation.WRITE, 1));
+      scenario.data.inject(DiskFault.atNth(Operation.WRITE, 1));
       assertThatThrownBy(() -> device.write(0, bytes(1, 100))).hasMessageContaining("injected");
       assertHolds(device, 0, BLOCK, 0);
       device.write(0, bytes(1, 2 * BLOCK));

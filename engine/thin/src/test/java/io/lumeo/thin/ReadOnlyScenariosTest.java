@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.time.Duration;

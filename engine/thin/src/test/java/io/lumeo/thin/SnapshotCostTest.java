@@ -4,8 +4,8 @@ import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
 import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -65,8 +65,8 @@ class SnapshotCostTest {
       pool.createSnapshot(new ThinId(snapshots + 1), new ThinId(0));
       pool.commit();
 
-      scenario.metadata.inject(Fault.NONE);
-      scenario.data.inject(Fault.NONE);
+      scenario.metadata.inject(DiskFault.NONE);
+      scenario.data.inject(DiskFault.NONE);
       for (var operation : new Operation[] {Operation.READ, Operation.WRITE, Operation.DISCARD}) {
         assertThat(dataTraffic.operations(operation)).as("%s of data", operation).isZero();
       }

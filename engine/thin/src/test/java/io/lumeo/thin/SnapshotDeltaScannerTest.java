@@ -9,8 +9,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.repair.ThinPoolFixture;
@@ -160,7 +160,7 @@ class SnapshotDeltaScannerTest {
                 new ChangedExtent(17_000L * BLOCK, BLOCK, ExtentState.DATA),
                 new ChangedExtent(30_000L * BLOCK, BLOCK, ExtentState.HOLE));
 
-        scenario.metadata.inject(Fault.NONE);
+        scenario.metadata.inject(DiskFault.NONE);
         // For each tree: the path to its first leaf, to find its height, and to two others.
         assertThat(traffic.bytes(Operation.READ) / Superblock.BLOCK_BYTES).isLessThanOrEqualTo(14);
       }

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.ThinPoolFixture;
@@ -263,7 +263,7 @@ class SnapshotScenariosTest {
         }
       }
       for (var device : devices) {
-        scenario.data.inject(Fault.NONE);
+        scenario.data.inject(DiskFault.NONE);
         assertHolds(device, 0, 512, 2);
         assertHolds(device, 512, BLOCK - 512, 1);
       }

@@ -3,8 +3,8 @@ package io.lumeo.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.PowerSupply;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolModelTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
@@ -88,10 +88,10 @@ class ThinPoolCrashTest {
     /// Crashes at every flush and at every n-th other operation.
     void run(int steps, int crashesAtEach, int each) throws IOException {
       var others = new AtomicInteger();
-      Fault powerCuts =
+      DiskFault powerCuts =
           (operation, _, _) -> {
-            if (operation == Fault.Operation.FLUSH
-                || (operation != Fault.Operation.READ && others.incrementAndGet() % each == 0)) {
+            if (operation == DiskFault.Operation.FLUSH
+                || (operation != DiskFault.Operation.READ && others.incrementAndGet() % each == 0)) {
               for (int i = 0; i < crashesAtEach; i++) {
                 crash();
               }
@@ -100,8 +100,8 @@ class ThinPoolCrashTest {
       metadata.inject(powerCuts);
       data.inject(powerCuts);
       grow(steps);
-      metadata.inject(Fault.NONE);
-      data.inject(Fault.NONE);
+      metadata.inject(DiskFault.NONE);
+      data.inject(DiskFault.NONE);
       model.checkAll();
       HISTORIES.incrementAndGet();
       assertThat(crashes).isGreaterThan(20);
@@ -170,7 +170,7 @@ class ThinPoolCrashTest {
   /// Runs the history until the power fails, and checks the result. Returns the number of disk
   /// operations.
   private static long run(long seed, long cutAt) throws IOException {
-    var power = new PowerSupply();
+    var power = new SimulatedPowerSupply();
     var metadata = new CrashingDisk(METADATA_BYTES, power);
     var data = new CrashingDisk(128 * BLOCK_BYTES, power);
     ThinPool.format(metadata, data, BLOCK_BYTES);

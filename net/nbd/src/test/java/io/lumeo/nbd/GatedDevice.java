@@ -1,7 +1,7 @@
 package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.Semaphore;
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 /// Other I/O completes immediately.
 public final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
-  private static final long TIMEOUT_SECONDS = Timeouts.HANG.toSeconds();
+  private static final long TIMEOUT_SECONDS = TestTimeouts.HANG.toSeconds();
 
   private final Semaphore waiting = new Semaphore(0);
   private final Semaphore gate = new Semaphore(0);

@@ -18,7 +18,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -151,7 +151,7 @@ public final class AgentFixture implements AutoCloseable {
 
   /// A host of that system, on which any command succeeds and says nothing.
   public static ManagedHost host(StorageSystem system) {
-    return host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+    return host(system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
   }
 
   public static ManagedHost host(StorageSystem system, CommandRunner commands) {

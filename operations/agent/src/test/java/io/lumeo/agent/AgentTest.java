@@ -25,9 +25,9 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AgentTest {
   @TempDir Path directory;
   private final ManualTime time = new ManualTime(AgentFixture.START);
-  private final Map<String, MemorySystem> systems = new ConcurrentHashMap<>();
+  private final Map<String, InMemoryStorageSystem> systems = new ConcurrentHashMap<>();
   private final RecordingMonitoring watching = new RecordingMonitoring();
   private Path file;
   private String home;
@@ -180,11 +180,11 @@ class AgentTest {
                 more));
   }
 
-  private MemorySystem system(String name) {
+  private InMemoryStorageSystem system(String name) {
     return systems.computeIfAbsent(
         name,
         made -> {
-          var system = new MemorySystem(made, time).group("vg0", 100 * GIB);
+          var system = new InMemoryStorageSystem(made, time).group("vg0", 100 * GIB);
           system.thinPool("vg0", "thin", 10 * GIB, GIB);
           system.thinVolume("thin", "home", 20 * GIB);
           return system;
@@ -199,7 +199,7 @@ class AgentTest {
             new ManagedHost(
                 settings,
                 (StorageSystem) system(settings.name()),
-                ScriptedCommands.answering(_ -> ScriptedCommands.success(""))),
+                ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""))),
         _ -> watching,
         new SecretReader(AgentTest::secret));
   }
@@ -307,7 +307,7 @@ class AgentTest {
 
   @Test
   void aHostThatDoesNotAnswerIsShownAsThatAndLookedAtAgain() throws Exception {
-    system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    system("one").unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     start();
     await().until(() -> watching.looks.stream().anyMatch(PollResult.Failure.class::isInstance));
     assertThat(((PollResult.Failure) watching.looks.getFirst()).reason())
@@ -324,7 +324,7 @@ class AgentTest {
 
   @Test
   void aDriverThatBreaksEndsNoLane() throws Exception {
-    system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.ANSWERS_GARBAGE));
+    system("one").unreliable(new Random(1), 1, EnumSet.of(InjectedFault.ANSWERS_GARBAGE));
     start();
     await().until(() -> watching.looks.stream().anyMatch(PollResult.Failure.class::isInstance));
     time.pass(Duration.ofMinutes(1));
@@ -412,7 +412,7 @@ class AgentTest {
     var raw = system("one").thickVolume("vg0", "raw", GIB);
     var plan =
         system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.FileSystemResize.GROW));
-    system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
+    system("one").unreliable(new Random(1), 1, EnumSet.of(InjectedFault.HALF));
     assertThatThrownBy(() -> system("one").apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.PartiallyApplied.class);
     system("one").reliable();
@@ -456,7 +456,7 @@ class AgentTest {
   /// Only a new start helps against a thread that hangs.
   @Test
   void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
-    var told = ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
+    var told = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
     var environment = Map.of("NOTIFY_SOCKET", "/run/here", "WATCHDOG_USEC", "60000000");
     var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), told);
     watching.hanging = new CountDownLatch(1);
@@ -467,17 +467,17 @@ class AgentTest {
       await().until(() -> watching.performed.size() > before);
     }
     reloaded(); // whatever was to be told before this has been
-    var fed = told.ran().size();
+    var fed = told.executed().size();
     reloaded();
     reloaded();
     assertThat(fed).isGreaterThan(5);
-    assertThat(told.ran()).hasSize(fed);
+    assertThat(told.executed()).hasSize(fed);
 
     watching.hanging.countDown();
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(30));
-          return told.ran().size() > fed;
+          return told.executed().size() > fed;
         });
   }
 
@@ -630,7 +630,7 @@ class AgentTest {
   void asAProcessItReloadsAtSighupAndEndsWhenInterrupted() throws Exception {
     var ended = new CopyOnWriteArrayList<Exception>();
     var heard = new ConcurrentHashMap<String, Runnable>();
-    var told = ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
+    var told = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
     var supervisor = SystemdNotifier.of(name -> Optional.of("/run/" + name), told);
     var process =
         Thread.ofPlatform()
@@ -648,7 +648,7 @@ class AgentTest {
     process.interrupt();
     process.join();
 
-    assertThat(told.ran())
+    assertThat(told.executed())
         .singleElement()
         .hasToString("systemd-notify --ready '--status=managing 1 hosts'");
     assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);

@@ -7,7 +7,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class PrefetchTest {
       if (!answered.remove(command)) {
         ways.add(List.of(command));
       }
-      return ScriptedCommands.success(command.program());
+      return ScriptedCommandRunner.success(command.program());
     }
   }
 

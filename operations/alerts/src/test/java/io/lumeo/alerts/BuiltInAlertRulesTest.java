@@ -11,7 +11,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.health.HostShell;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -258,7 +258,7 @@ class BuiltInAlertRulesTest {
 
   @Test
   void theManualListsTheRulesOfTheTable() throws IOException {
-    var file = Repository.path(Path.of("docs/reference/alerts.md"));
+    var file = RepositoryPaths.path(Path.of("docs/reference/alerts.md"));
     var text = Files.readString(file);
     var begin = text.indexOf("<!-- rules -->") + "<!-- rules -->".length();
     var end = text.indexOf("<!-- end of rules -->");

@@ -6,7 +6,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class InventoryFixtures {
         new Pool(
             "vg-uuid",
             "vg0",
-            SampleTraits.VOLUME_GROUP,
+            SamplePoolTraits.VOLUME_GROUP,
             null,
             new SpaceUsage(100 * GIB, 90 * GIB),
             null,
@@ -42,7 +42,7 @@ public final class InventoryFixtures {
         new Pool(
             "pool-uuid",
             "pool0",
-            SampleTraits.THIN_POOL,
+            SamplePoolTraits.THIN_POOL,
             "vg-uuid",
             new SpaceUsage(50 * GIB, 40 * GIB),
             new SpaceUsage(GIB, GIB / 4),
@@ -56,7 +56,7 @@ public final class InventoryFixtures {
         new Pool(
             "lumeo-uuid",
             "images",
-            SampleTraits.LUMEO_POOL,
+            SamplePoolTraits.LUMEO_POOL,
             null,
             new SpaceUsage(10 * GIB, GIB),
             new SpaceUsage(GIB, 0),

@@ -3,7 +3,7 @@ package io.lumeo.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.testing.rig.SmallDisk;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ class AuditLogIT extends AuditLogTest {
 
   @Test
   void onAFullDiskOnlyDeletingAndExtendingAreRecorded() throws IOException {
-    try (var disk = SmallDisk.mount(directory, 16);
+    try (var disk = SmallTmpfs.mount(directory, 16);
         var journal = journal(false, NO_ROTATION)) {
       change(journal, "volume.create");
       for (var verb :

@@ -6,7 +6,7 @@ import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import tools.jackson.databind.json.JsonMapper;
 
 class ConfigurationSchemaTest {
-  private static final Path PUBLISHED = Repository.path(Path.of("docs/lumeo.schema.json"));
+  private static final Path PUBLISHED = RepositoryPaths.path(Path.of("docs/lumeo.schema.json"));
   private static final Schema SCHEMA =
       SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
           .getSchema(ConfigurationSchema.text());

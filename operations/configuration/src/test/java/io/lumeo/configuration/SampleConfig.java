@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.configuration.syntax.ConfigFileText;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,7 @@ import java.util.List;
 /// Sample configurations and parsing helpers.
 public final class SampleConfig {
   static final String FILE = "lumeo.yaml";
-  static final Path EXAMPLE = Repository.path(Path.of("docs/lumeo.example.yaml"));
+  static final Path EXAMPLE = RepositoryPaths.path(Path.of("docs/lumeo.example.yaml"));
 
   public static final ConfigurationReader READER = new ConfigurationReader();
 

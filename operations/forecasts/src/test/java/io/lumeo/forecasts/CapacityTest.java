@@ -13,7 +13,7 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -191,7 +191,7 @@ class CapacityTest {
       new Pool(
           "p",
           "pool",
-          SampleTraits.THIN_POOL,
+          SamplePoolTraits.THIN_POOL,
           "g",
           new SpaceUsage(1000, 700),
           null,

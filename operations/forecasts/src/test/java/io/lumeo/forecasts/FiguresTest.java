@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.trend.PredictionInterval;
 import io.lumeo.forecasts.trend.ForecastMethod;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /// The figures of docs/design/forecasts.md: each recorded series is forecast from many days and compared
 /// with what came. `-Drewrite` writes them anew.
 class FiguresTest {
-  private static final Path DOCUMENT = Repository.path(Path.of("docs/design/forecasts.md"));
+  private static final Path DOCUMENT = RepositoryPaths.path(Path.of("docs/design/forecasts.md"));
   private static final String BEGIN = "<!-- figures: written by FiguresTest with -Drewrite -->\n";
   private static final String END = "<!-- end of figures -->\n";
   private static final long SEED = 20260101;

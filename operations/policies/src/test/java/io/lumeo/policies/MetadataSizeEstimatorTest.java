@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ class MetadataSizeEstimatorTest {
     return new Pool(
         "uuid",
         "thin",
-        SampleTraits.THIN_POOL,
+        SamplePoolTraits.THIN_POOL,
         null,
         new SpaceUsage(100 * GIB, dataUsedBytes),
         new SpaceUsage(100 * MIB, metadataUsedBytes),

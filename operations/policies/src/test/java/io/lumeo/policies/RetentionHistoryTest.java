@@ -3,7 +3,7 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.RetentionPolicy.Pick;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,7 +44,7 @@ class RetentionHistoryTest {
   void matchesModelForTenYearsInEveryZone() {
     var zones = new ArrayList<>(DistinctTimeZones.distinct());
     Collections.shuffle(zones, new Random(0));
-    for (var zone : zones.subList(0, Repetitions.of(zones.size() / 8, zones.size()))) {
+    for (var zone : zones.subList(0, TestRepetitions.of(zones.size() / 8, zones.size()))) {
       var policy = RetentionPolicy.defaults("nightly").withZone(zone);
       var history = new History(policy);
       var nightly = CronSchedule.parse("30 2 * * *");

@@ -11,7 +11,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ class SnapshotAdmissionCheckerTest {
         new Pool(
             full.uuid(),
             full.name(),
-            SampleTraits.LUMEO_POOL,
+            SamplePoolTraits.LUMEO_POOL,
             null,
             full.data(),
             full.metadata(),
@@ -279,7 +279,7 @@ class SnapshotAdmissionCheckerTest {
     return new Pool(
         "p",
         "pool0",
-        SampleTraits.THIN_POOL,
+        SamplePoolTraits.THIN_POOL,
         "g",
         data,
         metadata,

@@ -12,7 +12,7 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -196,7 +196,7 @@ final class SampleReport {
         pool(
             "vg-uuid",
             "vg0",
-            SampleTraits.VOLUME_GROUP,
+            SamplePoolTraits.VOLUME_GROUP,
             null,
             new SpaceUsage(200 * GIB, 149 * GIB),
             null);
@@ -204,7 +204,7 @@ final class SampleReport {
         pool(
             "pool-uuid",
             "pool0",
-            SampleTraits.THIN_POOL,
+            SamplePoolTraits.THIN_POOL,
             "vg-uuid",
             new SpaceUsage(100 * GIB, 91 * GIB),
             new SpaceUsage(GIB, GIB / 3));

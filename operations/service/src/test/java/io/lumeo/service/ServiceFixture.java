@@ -12,7 +12,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
-import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// the thin pool `vg/thin`.
 public abstract class ServiceFixture implements UserInteraction {
   protected static final long MIB = 1 << 20;
-  private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
+  private static final Map<Path, InMemoryStorageSystem> SYSTEMS = new ConcurrentHashMap<>();
 
   @TempDir protected Path directory;
   protected final List<String> confirmations = new ArrayList<>();
@@ -51,7 +51,7 @@ public abstract class ServiceFixture implements UserInteraction {
       return SYSTEMS.computeIfAbsent(
           state.resolve(name),
           _ ->
-              new MemorySystem(name, clock)
+              new InMemoryStorageSystem(name, clock)
                   .group("vg", 4096 * MIB)
                   .thinPool("vg", "thin", 1024 * MIB, 64 * MIB));
     }

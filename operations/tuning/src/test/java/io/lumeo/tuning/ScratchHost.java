@@ -1,11 +1,11 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.testing.ScriptedCommands.failure;
-import static io.lumeo.testing.ScriptedCommands.success;
+import static io.lumeo.testing.ScriptedCommandRunner.failure;
+import static io.lumeo.testing.ScriptedCommandRunner.success;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 
 /// A fake host with in-memory volume groups, volumes and devices, and a fio that is faster with
 /// large chunks.
-final class ScratchHost implements ScriptedCommands.Script {
+final class ScratchHost implements ScriptedCommandRunner.Script {
   private static final Pattern UUID = Pattern.compile("[lv]v_uuid=(\\S+)|vg_uuid=(\\S+)");
 
   /// A volume or pool.

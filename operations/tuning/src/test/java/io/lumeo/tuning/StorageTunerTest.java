@@ -9,7 +9,7 @@ import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class StorageTunerTest {
   }
 
   private StorageTuner tuner() {
-    return tuner(ScriptedCommands.answering(host), true, ProgressMonitor.none());
+    return tuner(ScriptedCommandRunner.answering(host), true, ProgressMonitor.none());
   }
 
   private StorageTuner tuner(CommandRunner commands, boolean agrees, ProgressMonitor progress) {
@@ -133,12 +133,12 @@ class StorageTunerTest {
   @Test
   void changesNothingWithoutConfirmation() {
     for (var place : List.of(VG, DEVICES)) {
-      var commands = ScriptedCommands.answering(host);
+      var commands = ScriptedCommandRunner.answering(host);
       assertThatThrownBy(
               () -> tuner(commands, false, ProgressMonitor.none()).chunkSize(place, CHUNKS, LITTLE))
           .isInstanceOf(StorageSystemException.Cancelled.class)
           .hasMessageContaining("nothing was changed");
-      assertThat(commands.ran())
+      assertThat(commands.executed())
           .noneMatch(command ->
               List.of("vgcreate", "lvcreate", "pvremove").contains(command.arguments().get(1)));
     }
@@ -235,7 +235,7 @@ class StorageTunerTest {
           }
         };
     assertThatThrownBy(
-            () -> tuner(ScriptedCommands.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
+            () -> tuner(ScriptedCommandRunner.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
         .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("after 7 of 20 measurements");
     assertThat(host.isAsBefore()).isTrue();
@@ -257,7 +257,7 @@ class StorageTunerTest {
   void leftoversStayWithoutConfirmation() {
     leave();
     assertThatThrownBy(() ->
-            tuner(ScriptedCommands.answering(host), false, ProgressMonitor.none())
+            tuner(ScriptedCommandRunner.answering(host), false, ProgressMonitor.none())
                 .snapshotCost(VG, LITTLE))
         .isInstanceOf(StorageSystemException.Busy.class)
         .hasMessageContaining("lumeo_tune_pool1");
@@ -290,7 +290,7 @@ class StorageTunerTest {
   @SeededTest
   void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageSystemException {
     for (int i = 0; i < 5; i++) {
-      var unreliable = ScriptedCommands.answering(host).unreliable(random, 0.03);
+      var unreliable = ScriptedCommandRunner.answering(host).unreliable(random, 0.03);
       var kept = new ArrayList<TuningResult>();
       try {
         var place = random.nextBoolean() ? VG : DEVICES;
@@ -300,11 +300,11 @@ class StorageTunerTest {
                 : tuner(unreliable, true, ProgressMonitor.none()).snapshotCost(place, LITTLE).results());
         assertThat(host.isAsBefore()).isTrue();
       } catch (StorageSystemException failure) {
-        assertThat(unreliable.happened()).as(failure.getMessage()).isNotEmpty();
+        assertThat(unreliable.injectedFaults()).as(failure.getMessage()).isNotEmpty();
         assertThat(kept).isEmpty();
       } finally {
         assertThat(Thread.interrupted())
-            .isEqualTo(unreliable.happened().contains(ScriptedCommands.Mishap.IS_INTERRUPTED));
+            .isEqualTo(unreliable.injectedFaults().contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
       }
       tuner().removeLeftovers();
       assertThat(host.volumes).containsOnlyKeys("v-root");

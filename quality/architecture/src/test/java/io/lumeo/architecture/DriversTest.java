@@ -47,7 +47,7 @@ class DriversTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching("io.lumeo.(lvm|pools|thin|rest|configuration|cli.(lvm|pools))[.].*")
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   @Test
@@ -61,12 +61,12 @@ class DriversTest {
   void driversLeaveTheSharedRulesToThePlanBuilder() {
     var drivers =
         List.of("io.lumeo.pools", "io.lumeo.lvm", "io.lumeo.ceph", "io.lumeo.cluster.driver");
-    var builders = Production.CLASSES.get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
+    var builders = ProductionCode.CLASSES.get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
     assertThat(builders.stream().map(type -> type.getPackageName().replace(".plan", "")))
         .containsOnlyOnceElementsOf(drivers);
 
     var calls =
-        Production.CLASSES.stream()
+        ProductionCode.CLASSES.stream()
             .filter(type -> drivers.stream().anyMatch(type.getPackageName()::startsWith))
             .flatMap(type -> type.getCodeUnitCallsFromSelf().stream())
             .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
@@ -85,14 +85,14 @@ class DriversTest {
   /// Both are regular expressions for class names without `io.lumeo.`.
   private static void onlyKnownTo(String known, String allowed) {
     var target = withNestedClasses(known);
-    assertThat(Production.CLASSES).anyMatch(type -> type.getName().matches(target));
+    assertThat(ProductionCode.CLASSES).anyMatch(type -> type.getName().matches(target));
     noClasses()
         .that()
         .haveNameNotMatching(withNestedClasses(allowed))
         .should()
         .dependOnClassesThat()
         .haveNameMatching(target)
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   private static String withNestedClasses(String names) {

@@ -21,7 +21,7 @@ class HttpStackTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.helidon..")
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   @Test
@@ -32,7 +32,7 @@ class HttpStackTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.hc..")
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   @Test
@@ -44,13 +44,13 @@ class HttpStackTest {
         .dependOnClassesThat()
         .haveNameMatching(
             "(com\\.sun\\.net\\.httpserver|java\\.net\\.http)\\..*|java.*URLConnection")
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   @Test
   void noOtherClassWritesOrParsesTheProtocol() throws IOException {
     var files = new ArrayList<String>();
-    for (var file : Production.sourceFiles()) {
+    for (var file : ProductionCode.sourceFiles()) {
       if (Files.readString(file).contains("HTTP/1.")) {
         files.add(file.getFileName().toString());
       }
@@ -66,6 +66,6 @@ class HttpStackTest {
             ".*\\.(Route|ErrorResponse|Authenticator|OpenApiGenerator|SlowRequestLog|HelidonHandlerAdapter|HttpRequestBody)")
         .should()
         .resideInAPackage(HTTP)
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 }

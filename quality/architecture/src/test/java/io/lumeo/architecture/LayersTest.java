@@ -324,21 +324,21 @@ class LayersTest {
   @Test
   void everyClassOfEveryModuleIsScanned() {
     var expected = new TreeSet<String>();
-    for (var file : Production.sourceFiles()) {
+    for (var file : ProductionCode.sourceFiles()) {
       expected.add(file.getFileName().toString().replace(".java", ""));
     }
     var scanned = new TreeSet<String>();
-    for (var type : Production.CLASSES) {
+    for (var type : ProductionCode.CLASSES) {
       scanned.add(topLevel(type).getSimpleName());
     }
     assertThat(scanned).containsAll(expected);
-    assertThat(Production.modules()).hasSizeGreaterThanOrEqualTo(8);
+    assertThat(ProductionCode.modules()).hasSizeGreaterThanOrEqualTo(8);
   }
 
   @Test
   void everyPackageIsInThePicture() {
     var packages = new TreeSet<String>();
-    for (var type : Production.CLASSES) {
+    for (var type : ProductionCode.CLASSES) {
       if (!isDescriptor(type)) {
         packages.add(layerOf(type));
       }
@@ -374,21 +374,21 @@ class LayersTest {
                   }
                 }))
         .allowEmptyShould(true)
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   @Test
   void noModuleUsesAHigherLayer() {
     var ranks = new HashMap<String, Integer>();
-    for (var type : Production.CLASSES) {
+    for (var type : ProductionCode.CLASSES) {
       var file = Path.of(type.getSource().orElseThrow().getUri());
       ranks.put(
           type.getName(),
-          Production.LAYERS.indexOf(Production.ROOT.relativize(file).getName(0).toString()));
+          ProductionCode.LAYERS.indexOf(ProductionCode.ROOT.relativize(file).getName(0).toString()));
     }
-    assertThat(Set.copyOf(ranks.values())).hasSameSizeAs(Production.LAYERS).doesNotContain(-1);
+    assertThat(Set.copyOf(ranks.values())).hasSameSizeAs(ProductionCode.LAYERS).doesNotContain(-1);
     assertThat(
-            Production.CLASSES.stream()
+            ProductionCode.CLASSES.stream()
                 .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
                 .filter(use ->
                     ranks.getOrDefault(use.getTargetClass().getName(), 0)
@@ -398,7 +398,7 @@ class LayersTest {
 
   @Test
   void everyPackageFitsOnAScreen() {
-    Production.sourceFiles().stream()
+    ProductionCode.sourceFiles().stream()
         .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()))
         .forEach((directory, files) ->
             assertThat(files).as("files in %s", directory).isLessThanOrEqualTo(40));
@@ -406,11 +406,11 @@ class LayersTest {
 
   @Test
   void theArchitecturePageListsEveryModule() {
-    assertThat(Production.ROOT.resolve("ARCHITECTURE.md"))
+    assertThat(ProductionCode.ROOT.resolve("ARCHITECTURE.md"))
         .content()
         .contains(
-            Production.modules().stream()
-                .map(module -> "| `%s` |".formatted(Production.ROOT.relativize(module)))
+            ProductionCode.modules().stream()
+                .map(module -> "| `%s` |".formatted(ProductionCode.ROOT.relativize(module)))
                 .toList());
   }
 
@@ -431,7 +431,7 @@ class LayersTest {
             return "modules";
           }
         };
-    slices().assignedFrom(modules).should().beFreeOfCycles().check(Production.CLASSES);
+    slices().assignedFrom(modules).should().beFreeOfCycles().check(ProductionCode.CLASSES);
   }
 
   @Test
@@ -445,7 +445,7 @@ class LayersTest {
         .orShould()
         .dependOnClassesThat()
         .haveFullyQualifiedName("java.lang.foreign.SymbolLookup")
-        .check(Production.CLASSES);
+        .check(ProductionCode.CLASSES);
   }
 
   private static JavaClass topLevel(JavaClass type) {

@@ -20,7 +20,7 @@ class ProblemsAreDataTest {
     assertThat(sourcesMatching("(?<![\\w/=])lumeo [a-z\"-]|add\\(\"lumeo\"\\)"))
         .filteredOn(file ->
             Stream.of("app/cli", "app/server", "quality")
-                .noneMatch(module -> file.startsWith(Production.ROOT.resolve(module).normalize())))
+                .noneMatch(module -> file.startsWith(ProductionCode.ROOT.resolve(module).normalize())))
         .map(ProblemsAreDataTest::className)
         .isNotEmpty()
         .isSubsetOf(
@@ -39,7 +39,7 @@ class ProblemsAreDataTest {
         .isSubsetOf(
             // The JDK reports some errors, such as ENOSPC, only as text.
             "Blame",
-            "SmallDisk",
+            "SmallTmpfs",
             "ExitCode",
             "DiskFullAuditor",
             "NodeSupervisor",
@@ -50,7 +50,7 @@ class ProblemsAreDataTest {
   private static List<Path> sourcesMatching(String regex) throws IOException {
     var pattern = Pattern.compile(regex);
     var found = new ArrayList<Path>();
-    for (var file : Production.sourceFiles()) {
+    for (var file : ProductionCode.sourceFiles()) {
       if (pattern.matcher(COMMENT_LINE.matcher(Files.readString(file)).replaceAll("")).find()) {
         found.add(file);
       }

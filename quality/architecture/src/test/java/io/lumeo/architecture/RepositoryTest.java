@@ -61,7 +61,7 @@ class RepositoryTest {
   void messagesQuoteOnlyTheCommandsThatLumeoLacks() throws IOException {
     var quoted = new TreeSet<String>();
     for (var file : files()) {
-      var name = Production.ROOT.relativize(file).toString();
+      var name = ProductionCode.ROOT.relativize(file).toString();
       if (PRODUCTION.matcher(name).find() && !name.startsWith("quality/")) {
         var joined = text(file).replaceAll("(?m)^\\s*//.*", "").replaceAll("\"\\s*\\+ \"", "");
         STRING
@@ -135,7 +135,7 @@ class RepositoryTest {
 
   private static List<String> modulesWith(Pattern source) throws IOException {
     return files().stream()
-        .map(file -> Production.ROOT.relativize(file).toString())
+        .map(file -> ProductionCode.ROOT.relativize(file).toString())
         .filter(source.asPredicate())
         .map(name -> source.matcher(name).replaceFirst(""))
         .distinct()
@@ -174,7 +174,7 @@ class RepositoryTest {
 
   @Test
   void everyDecisionIsNumberedAndDated() throws IOException {
-    var directory = Production.ROOT.resolve("docs/decisions");
+    var directory = ProductionCode.ROOT.resolve("docs/decisions");
     var decisions = files().stream().filter(file -> file.startsWith(directory)).toList();
     assertThat(decisions).isNotEmpty();
     for (var decision : decisions) {
@@ -192,7 +192,7 @@ class RepositoryTest {
     while (links.find()) {
       var target = links.group(1);
       if (!target.contains("://") && !Files.exists(file.resolveSibling(target))) {
-        broken.add(Production.ROOT.relativize(file) + " → " + target);
+        broken.add(ProductionCode.ROOT.relativize(file) + " → " + target);
       }
     }
     return broken;
@@ -205,7 +205,7 @@ class RepositoryTest {
       for (var line : text(file).lines().toList()) {
         number++;
         if (pattern.matcher(line).find()) {
-          found.add("%s:%d: %s".formatted(Production.ROOT.relativize(file), number, line.strip()));
+          found.add("%s:%d: %s".formatted(ProductionCode.ROOT.relativize(file), number, line.strip()));
         }
       }
     }
@@ -216,11 +216,11 @@ class RepositoryTest {
   private static List<Path> files() throws IOException {
     var git =
         new ProcessBuilder("git", "ls-files", "--cached", "--others", "--exclude-standard")
-            .directory(Production.ROOT.toFile())
+            .directory(ProductionCode.ROOT.toFile())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     var names = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    var files = names.lines().map(Production.ROOT::resolve).filter(Files::isRegularFile).toList();
+    var files = names.lines().map(ProductionCode.ROOT::resolve).filter(Files::isRegularFile).toList();
     assertThat(files).hasSizeGreaterThan(20);
     return files;
   }

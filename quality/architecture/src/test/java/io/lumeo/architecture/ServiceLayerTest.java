@@ -63,7 +63,7 @@ class ServiceLayerTest {
   @Test
   void theCliRequiresOnlyTheServiceModule() throws IOException {
     var descriptor =
-        Files.readAllLines(Production.ROOT.resolve("app/cli/src/main/java/module-info.java"));
+        Files.readAllLines(ProductionCode.ROOT.resolve("app/cli/src/main/java/module-info.java"));
     assertThat(descriptor)
         .filteredOn(line -> line.matches(" *requires.* io.lumeo.*"))
         .containsExactly("  requires transitive io.lumeo.service;");
@@ -83,7 +83,7 @@ class ServiceLayerTest {
 
   private static Stream<JavaAccess<?>> callsFrom(String classNames) {
     var origins =
-        Production.CLASSES.stream().filter(type -> type.getName().matches(classNames)).toList();
+        ProductionCode.CLASSES.stream().filter(type -> type.getName().matches(classNames)).toList();
     assertThat(origins).isNotEmpty();
     return origins.stream().flatMap(type -> type.getCodeUnitAccessesFromSelf().stream());
   }

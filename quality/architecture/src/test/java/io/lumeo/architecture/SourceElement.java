@@ -32,12 +32,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// @param text the declared name, or the value of the literal
 /// @param javadoc empty if there is none
 record SourceElement(TreePath path, String text, String javadoc) {
-  static final List<SourceElement> ALL = parse(Production.sourceFiles());
+  static final List<SourceElement> ALL = parse(ProductionCode.sourceFiles());
 
   Tree tree() { return path.getLeaf(); }
 
   /// The source file, relative to the repository root.
-  Path file() { return Production.ROOT.relativize(Path.of(path.getCompilationUnit().getSourceFile().toUri())); }
+  Path file() { return ProductionCode.ROOT.relativize(Path.of(path.getCompilationUnit().getSourceFile().toUri())); }
 
   @Override
   public String toString() { return file().getFileName() + ": " + text; }

@@ -84,7 +84,7 @@ private static final List<String> FOREIGN_NAMES = List.of("_sum", "stat_sum", "S
   @ParameterizedTest
   @ValueSource(strings = {"base/problem/src/main/resources/io/lumeo/problem/messages.properties", "app/console/src/main/web/messages/en.ts"})
   void messageCatalogsUseStandardTerms(String file) throws IOException {
-    assertThat(Files.readString(Production.ROOT.resolve(file)).lines().flatMap(TerminologyTest::violations)).isEmpty();
+    assertThat(Files.readString(ProductionCode.ROOT.resolve(file)).lines().flatMap(TerminologyTest::violations)).isEmpty();
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.lumeo.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class TestSelectionTest {
 
   @Test
   void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
-    var page = Files.readString(Production.ROOT.resolve("docs/design/testing.md"));
+    var page = Files.readString(ProductionCode.ROOT.resolve("docs/design/testing.md"));
     var nightly = new ArrayList<String>();
     for (var module : modules()) {
       for (var test : testsOf(module)) {
@@ -75,16 +75,16 @@ class TestSelectionTest {
         .doesNotContain("module app/server", "test LvmGrowthIT");
     assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))
         .contains("module operations/agent", "module app/server");
-    assertThat(affectedBy(COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/GroupOnDisk.java"))
+    assertThat(affectedBy(COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/OnDiskVolumeGroup.java"))
         .contains("test LvmGrowthIT")
         .doesNotContain("test QemuReadsOurExportIT");
   }
 
   @Test
   void aDocumentAffectsTheTestsThatReadIt() {
-    assertThat(affectedBy("docs/how-to/lvm.md")).contains("test EveryCommandAboutHostsIT");
+    assertThat(affectedBy("docs/how-to/lvm.md")).contains("test LvmDocsIT");
     assertThat(affectedBy("docs/how-to/pools.md")).contains("test EveryCommandInTheDocsIT");
-    assertThat(affectedBy("docs/how-to/troubleshooting.md")).contains("test HandbookIT");
+    assertThat(affectedBy("docs/how-to/troubleshooting.md")).contains("test TroubleshootingGuideIT");
     assertThat(affectedBy("docs/grafana/lumeo-pool.json")).contains("module operations/alerts");
     assertThat(affectedBy("docs/design/locking.md")).isEqualTo(affectedBy(""));
   }
@@ -98,8 +98,8 @@ class TestSelectionTest {
   }
 
   private static List<String> affectedBy(String file) {
-    return Tool.named("sh")
-        .run("-c", "echo \"$1\" | \"$0\"", Production.ROOT.resolve("quality/check/affected"), file)
+    return ExternalTool.named("sh")
+        .run("-c", "echo \"$1\" | \"$0\"", ProductionCode.ROOT.resolve("quality/check/affected"), file)
         .expectSuccess()
         .stdout()
         .lines()
@@ -107,11 +107,11 @@ class TestSelectionTest {
   }
 
   private static List<String> modules() throws IOException {
-    return matches(MODULE, Production.ROOT.resolve("pom.xml"));
+    return matches(MODULE, ProductionCode.ROOT.resolve("pom.xml"));
   }
 
   private static List<Path> testsOf(String module) throws IOException {
-    var directory = Production.ROOT.resolve(module).resolve("src/test/java");
+    var directory = ProductionCode.ROOT.resolve(module).resolve("src/test/java");
     if (Files.notExists(directory)) {
       return List.of();
     }

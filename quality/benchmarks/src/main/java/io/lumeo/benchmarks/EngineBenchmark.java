@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.util.ArrayList;
 import java.util.List;
 import org.openjdk.jmh.runner.Runner;
@@ -14,7 +14,7 @@ final class EngineBenchmark {
 
   private EngineBenchmark() {}
 
-  static List<Figure> reads() throws RunnerException {
+  static List<BenchmarkResult> reads() throws RunnerException {
     return List.of(
         compare(
             "4 KiB random read in process : `FileChannel`",
@@ -24,7 +24,7 @@ final class EngineBenchmark {
             new Target.AtMost(1.2)));
   }
 
-  static List<Figure> trees() throws RunnerException {
+  static List<BenchmarkResult> trees() throws RunnerException {
     return List.of(
         compare(
             "look-up among a million keys : `TreeMap`",
@@ -34,7 +34,7 @@ final class EngineBenchmark {
             new Target.None()));
   }
 
-  private static Figure compare(
+  private static BenchmarkResult compare(
       String what, Class<?> type, String ourMethod, String peerMethod, Target target)
       throws RunnerException {
     var ours = new ArrayList<Double>();
@@ -42,10 +42,10 @@ final class EngineBenchmark {
     for (int round = 0; round < ROUNDS; round++) {
       ours.add(nanos(type, ourMethod));
       peers.add(nanos(type, peerMethod));
-      Console.say(
+      BenchmarkProgressLog.print(
           "%-48s %,12.0f ns beside %,.0f ns".formatted(what, ours.getLast(), peers.getLast()));
     }
-    return new Figure(
+    return new BenchmarkResult(
         what,
         "%,.0f ns beside %,.0f ns".formatted(Medians.median(ours), Medians.median(peers)),
         Medians.ofRatios(ours, peers),

@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.Figure.Target;
-import io.lumeo.benchmarks.Workload.Ground;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.benchmarks.NbdWorkload.InitialState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,18 +20,18 @@ final class FlushBenchmark {
 
   private FlushBenchmark() {}
 
-  static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
     var directory = scratch.resolve("flushes");
-    try (var ours = LumeoServer.start(lumeo, directory.resolve("lumeo"));
-        var file = new RawFile(directory.resolve("raw"));
-        var qcow2 = ImageServer.qemuQcow2(directory)) {
-      var turns = new Turns(ours, List.of(file, qcow2), ROUNDS);
-      var figures = new ArrayList<Figure>();
-      for (var ground : List.of(Ground.MAPPED, Ground.EMPTY)) {
+    try (var ours = LumeoUpTarget.start(lumeo, directory.resolve("lumeo"));
+        var file = new RawFileTarget(directory.resolve("raw"));
+        var qcow2 = PeerNbdServer.qemuQcow2(directory)) {
+      var turns = new InterleavedRunner(ours, List.of(file, qcow2), ROUNDS);
+      var figures = new ArrayList<BenchmarkResult>();
+      for (var ground : List.of(InitialState.MAPPED, InitialState.EMPTY)) {
         for (int depth : new int[] {1, 16}) {
           var title =
               "4 KiB flushed write, %s blocks, depth %d"
-                  .formatted(ground == Ground.MAPPED ? "mapped" : "new", depth);
+                  .formatted(ground == InitialState.MAPPED ? "mapped" : "new", depth);
           figures.addAll(
               turns.measure(title, one -> rate(one, ground, depth), _ -> new Target.None()));
         }
@@ -41,10 +41,10 @@ final class FlushBenchmark {
   }
 
   /// The depth is made of jobs: within one job fio would send a flush before its write is done.
-  private static double rate(Contestant contestant, Ground ground, int depth)
+  private static double rate(BenchmarkTarget target, InitialState ground, int depth)
       throws IOException, InterruptedException {
-    long sizeBytes = ground == Ground.MAPPED ? MAPPED_BYTES : EMPTY_BYTES;
-    var where = contestant.serve(ground, sizeBytes);
+    long sizeBytes = ground == InitialState.MAPPED ? MAPPED_BYTES : EMPTY_BYTES;
+    var where = target.serve(ground, sizeBytes);
     var options =
         new ArrayList<>(
             List.of(
@@ -59,9 +59,9 @@ final class FlushBenchmark {
                 "--time_based",
                 "--runtime=" + SECONDS));
     options.addAll(
-        contestant instanceof RawFile
+        target instanceof RawFileTarget
             ? List.of("--ioengine=psync", "--filename=" + where, "--invalidate=0", "--fdatasync=1")
             : List.of("--ioengine=nbd", "--uri=" + where, "--fsync=1"));
-    return Fio.requestsPerSecond(options);
+    return FioProcess.requestsPerSecond(options);
   }
 }

@@ -22,10 +22,10 @@ final class MetadataBenchmark {
 
   private MetadataBenchmark() {}
 
-  static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
-    var figures = new ArrayList<Figure>();
+  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+    var figures = new ArrayList<BenchmarkResult>();
     for (int runLength : new int[] {1, 10, 1000}) {
-      var metadata = make(scratch, runLength);
+      var metadata = create(scratch, runLength);
       for (var verb : List.of("check", "dump")) {
         figures.add(
             compare(
@@ -39,7 +39,7 @@ final class MetadataBenchmark {
     return figures;
   }
 
-  private static Path make(Path scratch, int runLength) throws IOException {
+  private static Path create(Path scratch, int runLength) throws IOException {
     var xml = scratch.resolve("mappings.xml");
     long runs = MAPPINGS / runLength;
     try (var out = Files.newBufferedWriter(xml)) {
@@ -66,7 +66,7 @@ final class MetadataBenchmark {
     return metadata;
   }
 
-  private static Figure compare(String what, List<String> ours, List<String> theirs)
+  private static BenchmarkResult compare(String what, List<String> ours, List<String> theirs)
       throws IOException, InterruptedException {
     millis(ours); // fills the page cache for both
     var ourMillis = new ArrayList<Double>();
@@ -77,9 +77,9 @@ final class MetadataBenchmark {
     }
     var medians =
         "%,.0f ms : %,.0f ms".formatted(Medians.median(ourMillis), Medians.median(theirMillis));
-    Console.say("%-48s %s".formatted(what, medians));
-    return new Figure(
-        what, medians, Medians.ofRatios(ourMillis, theirMillis), "×", new Figure.Target.AtMost(1));
+    BenchmarkProgressLog.print("%-48s %s".formatted(what, medians));
+    return new BenchmarkResult(
+        what, medians, Medians.ofRatios(ourMillis, theirMillis), "×", new BenchmarkResult.Target.AtMost(1));
   }
 
   private static double millis(List<String> command) throws IOException, InterruptedException {

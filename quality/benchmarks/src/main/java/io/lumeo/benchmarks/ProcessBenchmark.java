@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,33 +14,33 @@ final class ProcessBenchmark {
 
   private ProcessBenchmark() {}
 
-  static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
     return List.of(start(lumeo), memory(lumeo, scratch));
   }
 
-  private static Figure start(Path lumeo) throws IOException, InterruptedException {
+  private static BenchmarkResult start(Path lumeo) throws IOException, InterruptedException {
     var millis = new ArrayList<Double>();
-    Program.run(lumeo.toString(), "--version");
+    BenchmarkSubprocess.run(lumeo.toString(), "--version");
     for (int i = 0; i < STARTS; i++) {
       var began = System.nanoTime();
-      Program.run(lumeo.toString(), "--version");
+      BenchmarkSubprocess.run(lumeo.toString(), "--version");
       millis.add((System.nanoTime() - began) / 1e6);
     }
     var median = Medians.median(millis);
-    Console.say("%-48s %,.0f ms".formatted("lumeo --version", median));
-    return new Figure(
+    BenchmarkProgressLog.print("%-48s %,.0f ms".formatted("lumeo --version", median));
+    return new BenchmarkResult(
         "`lumeo --version`", "median of " + STARTS, median, " ms", new Target.AtMost(1500));
   }
 
-  private static Figure memory(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  private static BenchmarkResult memory(Path lumeo, Path scratch) throws IOException, InterruptedException {
     var directory = scratch.resolve("large");
-    LargePool.make(directory, MAPPED_BYTES);
-    try (var server = LumeoServer.start(lumeo, directory)) {
-      Program.run(
+    SyntheticLargePool.create(directory, MAPPED_BYTES);
+    try (var server = LumeoUpTarget.start(lumeo, directory)) {
+      BenchmarkSubprocess.run(
           "fio",
           "--name=load",
           "--ioengine=nbd",
-          "--uri=" + server.uri(LargePool.VOLUME),
+          "--uri=" + server.uri(SyntheticLargePool.VOLUME),
           "--rw=randrw",
           "--bs=4k",
           "--iodepth=32",
@@ -48,16 +48,16 @@ final class ProcessBenchmark {
           "--norandommap",
           "--time_based",
           "--runtime=" + SECONDS);
-      var peakMebibytes = Processes.peakResidentBytes(server.pid()) / (double) (1 << 20);
-      Console.say("%-48s %,.0f MiB".formatted("resident, 1 TiB mapped, under load", peakMebibytes));
-      return new Figure(
+      var peakMebibytes = ProcessStats.peakResidentBytes(server.pid()) / (double) (1 << 20);
+      BenchmarkProgressLog.print("%-48s %,.0f MiB".formatted("resident, 1 TiB mapped, under load", peakMebibytes));
+      return new BenchmarkResult(
           "resident at most, serving a mapped 1 TiB volume",
           "4 KiB random reads and writes, queue depth 32, " + SECONDS + " s",
           peakMebibytes,
           " MiB",
           new Target.AtMost(400));
     } finally {
-      Trees.delete(directory);
+      DirectoryCleaner.delete(directory);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,41 +23,41 @@ final class ServerBenchmark {
 
   private ServerBenchmark() {}
 
-  static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
     var directory = scratch.resolve("server");
     var figures = new ArrayList<>(starts(lumeo, directory));
-    try (var server = LumeoServer.start(lumeo, directory)) {
+    try (var server = LumeoUpTarget.start(lumeo, directory)) {
       figures.add(atRest(server));
       figures.addAll(load(server));
     }
-    Trees.delete(directory);
+    DirectoryCleaner.delete(directory);
     return figures;
   }
 
   /// The first start makes the pool, and is not counted.
-  private static List<Figure> starts(Path lumeo, Path directory)
+  private static List<BenchmarkResult> starts(Path lumeo, Path directory)
       throws IOException, InterruptedException {
     var wall = new ArrayList<Double>();
     var processor = new ArrayList<Double>();
     for (int start = 0; start <= STARTS; start++) {
       var began = System.nanoTime();
-      try (var server = LumeoServer.start(lumeo, directory)) {
+      try (var server = LumeoUpTarget.start(lumeo, directory)) {
         server.api().get("/health/ready");
         wall.add((System.nanoTime() - began) / 1e6);
-        processor.add((double) Processes.times(server.pid()).own().toMillis());
+        processor.add((double) ProcessStats.times(server.pid()).own().toMillis());
       }
     }
     var what = "median of " + STARTS;
     return List.of(
-        Console.told(
-            new Figure(
+        BenchmarkProgressLog.logged(
+            new BenchmarkResult(
                 "`lumeo up` until it is ready",
                 what,
                 Medians.median(wall.subList(1, wall.size())),
                 " ms",
                 new Target.AtMost(1500))),
-        Console.told(
-            new Figure(
+        BenchmarkProgressLog.logged(
+            new BenchmarkResult(
                 "CPU time until then",
                 what,
                 Medians.median(processor.subList(1, processor.size())),
@@ -65,18 +65,18 @@ final class ServerBenchmark {
                 new Target.None())));
   }
 
-  private static Figure atRest(LumeoServer server) throws IOException, InterruptedException {
+  private static BenchmarkResult atRest(LumeoUpTarget server) throws IOException, InterruptedException {
     server.runFor(AT_REST);
-    return Console.told(
-        new Figure(
+    return BenchmarkProgressLog.logged(
+        new BenchmarkResult(
             "resident at most, with one pool and nothing to do",
             AT_REST.toSeconds() + " s after the start",
-            mebibytes(Processes.peakResidentBytes(server.pid())),
+            mebibytes(ProcessStats.peakResidentBytes(server.pid())),
             " MiB",
             new Target.None()));
   }
 
-  private static List<Figure> load(LumeoServer server) throws IOException, InterruptedException {
+  private static List<BenchmarkResult> load(LumeoUpTarget server) throws IOException, InterruptedException {
     var api = server.api();
     for (int i = 0; i < VOLUMES; i++) {
       api.post(
@@ -86,34 +86,34 @@ final class ServerBenchmark {
     api.post(
         "/api/v1/systems/local/volumes",
         "{\"name\": \"%s\", \"sizeBytes\": %d}".formatted(BUSY, BUSY_BYTES));
-    Fill.all(server.uri(BUSY), BUSY_BYTES);
-    try (var crowd = Crowd.gather(api);
-        var _ = NbdTraffic.begin(server.uri(BUSY), BUSY_BYTES, WARM_UP.plus(MEASURED))) {
+    VolumeFiller.all(server.uri(BUSY), BUSY_BYTES);
+    try (var crowd = RestLoadGenerator.gather(api);
+        var _ = NbdBackgroundLoad.begin(server.uri(BUSY), BUSY_BYTES, WARM_UP.plus(MEASURED))) {
       crowd.ask(WARM_UP);
-      var begin = mebibytes(Processes.residentBytes(server.pid()));
+      var begin = mebibytes(ProcessStats.residentBytes(server.pid()));
       var asked = crowd.ask(MEASURED.dividedBy(2));
-      var middle = mebibytes(Processes.residentBytes(server.pid()));
+      var middle = mebibytes(ProcessStats.residentBytes(server.pid()));
       asked.add(crowd.ask(MEASURED.dividedBy(2)));
-      var end = mebibytes(Processes.residentBytes(server.pid()));
-      var figures = new ArrayList<Figure>();
-      asked.kinds().forEach(kind -> figures.add(Console.told(latency(kind, asked.of(kind)))));
-      figures.add(Console.told(latency("all of them", asked.all())));
-      figures.add(Console.told(failures(asked, crowd)));
+      var end = mebibytes(ProcessStats.residentBytes(server.pid()));
+      var figures = new ArrayList<BenchmarkResult>();
+      asked.kinds().forEach(kind -> figures.add(BenchmarkProgressLog.logged(latency(kind, asked.of(kind)))));
+      figures.add(BenchmarkProgressLog.logged(latency("all of them", asked.all())));
+      figures.add(BenchmarkProgressLog.logged(failures(asked, crowd)));
       figures.add(
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "resident at most under this load",
                   "%.0f MiB at its beginning, %.0f in the middle, %.0f at its end"
                       .formatted(begin, middle, end),
-                  mebibytes(Processes.peakResidentBytes(server.pid())),
+                  mebibytes(ProcessStats.peakResidentBytes(server.pid())),
                   " MiB",
                   new Target.None())));
       return figures;
     }
   }
 
-  private static Figure latency(String what, Latencies latencies) {
-    return new Figure(
+  private static BenchmarkResult latency(String what, LatencyDistribution latencies) {
+    return new BenchmarkResult(
         what,
         "%,d, of which half took %.1f ms at most".formatted(latencies.count(), latencies.part(0.5)),
         latencies.part(0.99),
@@ -121,13 +121,13 @@ final class ServerBenchmark {
         SOON);
   }
 
-  private static Figure failures(Crowd.Asked asked, Crowd crowd)
+  private static BenchmarkResult failures(RestLoadGenerator.LoadResult asked, RestLoadGenerator crowd)
       throws IOException, InterruptedException {
     var failures = asked.failures();
     failures.addAll(crowd.missed());
-    failures.stream().distinct().limit(10).forEach(failure -> Console.say("failed: " + failure));
-    int all = asked.all().count() + Crowd.WATCHERS;
-    return new Figure(
+    failures.stream().distinct().limit(10).forEach(failure -> BenchmarkProgressLog.print("failed: " + failure));
+    int all = asked.all().count() + RestLoadGenerator.WATCHERS;
+    return new BenchmarkResult(
         "requests and watchers that failed",
         "%,d of %,d".formatted(failures.size(), all),
         100.0 * failures.size() / all,

@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
@@ -30,7 +30,7 @@ final class SnapshotBenchmark {
 
   private SnapshotBenchmark() {}
 
-  static List<Figure> run(Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path scratch) throws IOException, InterruptedException {
     return List.of(
         measure(
             scratch, 1L << 30, 0, pool -> commits("a snapshot at 1 GiB mapped : a commit", pool)),
@@ -51,17 +51,17 @@ final class SnapshotBenchmark {
 
   @FunctionalInterface
   private interface Measurement {
-    Figure of(ThinVolumeManager volumes) throws IOException, StorageSystemException;
+    BenchmarkResult of(ThinVolumeManager volumes) throws IOException, StorageSystemException;
   }
 
-  private static Figure measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
+  private static BenchmarkResult measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
       throws IOException, InterruptedException {
     var shared = Path.of("/dev/shm");
     var directory =
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-snapshot");
-    try (var volumes = ThinVolumeManager.open(LargePool.make(directory, mappedBytes), null)) {
+    try (var volumes = ThinVolumeManager.open(SyntheticLargePool.create(directory, mappedBytes), null)) {
       if (behind > 0) {
-        var origin = volumes.get(LargePool.VOLUME).id();
+        var origin = volumes.get(SyntheticLargePool.VOLUME).id();
         volumes.createSnapshots(
             IntStream.range(0, behind)
                 .mapToObj(i -> new ThinVolumeManager.SnapshotRequest("s" + i, origin, Set.of()))
@@ -71,13 +71,13 @@ final class SnapshotBenchmark {
     } catch (StorageSystemException e) {
       throw new IOException(e.getMessage(), e);
     } finally {
-      Trees.delete(directory);
+      DirectoryCleaner.delete(directory);
     }
   }
 
   /// In turns: a snapshot, which commits, and a change of the transaction id, which is a commit and
   /// nothing else.
-  private static Figure commits(String what, ThinVolumeManager volumes) throws IOException {
+  private static BenchmarkResult commits(String what, ThinVolumeManager volumes) throws IOException {
     var snapshots = new ArrayList<Double>();
     var commits = new ArrayList<Double>();
     for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
@@ -93,12 +93,12 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot through [PoolStorageSystem], planned and applied, and one asked of the pool
   /// directly. Both are deleted again, since a plan costs more with every volume there is.
-  private static Figure plans(String what, ThinVolumeManager volumes) throws IOException, StorageSystemException {
+  private static BenchmarkResult plans(String what, ThinVolumeManager volumes) throws IOException, StorageSystemException {
     var direct = new PoolHandle(volumes, ExportController.NONE).nonClosingView();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
-        new PoolStorageSystem("pool", new Lent(direct), state, InstantSource.system(), new Random(1));
-    var origin = volumes.uuid(volumes.get(LargePool.VOLUME));
+        new PoolStorageSystem("pool", new DirectPoolAccess(direct), state, InstantSource.system(), new Random(1));
+    var origin = volumes.uuid(volumes.get(SyntheticLargePool.VOLUME));
     var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
     var planned = new ArrayList<Double>();
     var asked = new ArrayList<Double>();
@@ -106,7 +106,7 @@ final class SnapshotBenchmark {
       var began = System.nanoTime();
       system.apply(system.plan(change), ProgressMonitor.none());
       var between = System.nanoTime();
-      volumes.createSnapshot("direct", LargePool.VOLUME, Set.of());
+      volumes.createSnapshot("direct", SyntheticLargePool.VOLUME, Set.of());
       if (round >= WARM_UP_ROUNDS) {
         asked.add((System.nanoTime() - between) / 1e6);
         planned.add((between - began) / 1e6);
@@ -117,7 +117,7 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(planned), Medians.median(asked), new Target.None());
   }
 
-  private record Lent(PoolHandle pool) implements PoolConnector {
+  private record DirectPoolAccess(PoolHandle pool) implements PoolConnector {
     @Override
     public PoolHandle connect() {
       return pool;
@@ -129,9 +129,9 @@ final class SnapshotBenchmark {
     }
   }
 
-  private static Figure figure(String what, double snapshot, double commit, Target target) {
-    Console.say("%-48s %.3f ms beside %.3f ms".formatted(what, snapshot, commit));
-    return new Figure(
+  private static BenchmarkResult figure(String what, double snapshot, double commit, Target target) {
+    BenchmarkProgressLog.print("%-48s %.3f ms beside %.3f ms".formatted(what, snapshot, commit));
+    return new BenchmarkResult(
         what,
         "%.3f ms beside %.3f ms".formatted(snapshot, commit),
         snapshot - commit,

@@ -87,7 +87,7 @@ public class ThinReadBenchmark {
       device.close();
       volumes.close();
       file.close();
-      Trees.delete(directory);
+      DirectoryCleaner.delete(directory);
     }
   }
 

@@ -13,7 +13,7 @@ import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,12 +72,12 @@ class AlertmanagerTakesOurAlertsIT {
     }
   }
 
-  private WebProgram start() throws IOException {
+  private ExternalHttpService start() throws IOException {
     var configuration = directory.resolve("alertmanager.yml");
     Files.writeString(configuration, "route: {receiver: none}\nreceivers: [{name: none}]\n");
-    var port = WebProgram.freePort();
-    return WebProgram.ready(
-        Tool.named("prometheus-alertmanager")
+    var port = ExternalHttpService.freePort();
+    return ExternalHttpService.ready(
+        ExternalTool.named("prometheus-alertmanager")
             .start(
                 "--config.file=" + configuration,
                 "--storage.path=" + directory.resolve("alertmanager"),

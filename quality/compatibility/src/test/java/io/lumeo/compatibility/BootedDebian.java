@@ -1,8 +1,8 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.OwnMounts;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,10 +44,10 @@ public final class BootedDebian implements AutoCloseable {
       exec env -i container=lumeo PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --show-status=no
       """;
 
-  private final Tool.Background namespaces;
+  private final ExternalTool.Background namespaces;
   private final Path cgroup;
 
-  private BootedDebian(Tool.Background namespaces, Path cgroup) {
+  private BootedDebian(ExternalTool.Background namespaces, Path cgroup) {
     this.namespaces = namespaces;
     this.cgroup = cgroup;
   }
@@ -56,8 +56,8 @@ public final class BootedDebian implements AutoCloseable {
   ///
   /// @param packages those beyond the essential ones, with commas
   public static void install(Path tree, String packages) throws IOException {
-    Tool.named("mmdebstrap")
-        .within(Timeouts.LONG_JOB)
+    ExternalTool.named("mmdebstrap")
+        .within(TestTimeouts.LONG_JOB)
         .run(
             "--quiet",
             "--variant=essential",
@@ -80,9 +80,9 @@ public final class BootedDebian implements AutoCloseable {
         new ArrayList<>(
             List.of("sh", "-c", "echo $$ >\"$0\"/cgroup.procs && exec \"$@\"", cgroup.toString()));
     command.addAll(network);
-    command.addAll(OwnMounts.with("--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"));
+    command.addAll(PrivateMountNamespace.with("--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"));
     command.addAll(List.of("sh", "-c", BOOT, tree.toString()));
-    var debian = new BootedDebian(Tool.of(command).start(), cgroup);
+    var debian = new BootedDebian(ExternalTool.of(command).start(), cgroup);
     try {
       debian.namespaces.await(debian::takesCommands);
     } catch (AssertionError e) {
@@ -133,9 +133,9 @@ public final class BootedDebian implements AutoCloseable {
     var first =
         systemd()
             .orElseThrow(() -> new AssertionError("systemd has ended: " + namespaces.output()));
-    var enter = List.of(Tool.find("nsenter").toString(), "--all", "--target", first.toString());
+    var enter = List.of(ExternalTool.find("nsenter").toString(), "--all", "--target", first.toString());
     var clean = List.of("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root");
-    return Tool.of(Stream.of(enter, clean).flatMap(List::stream).toList())
+    return ExternalTool.of(Stream.of(enter, clean).flatMap(List::stream).toList())
         .within(LONG)
         .run(words)
         .expectSuccess()
@@ -154,6 +154,6 @@ public final class BootedDebian implements AutoCloseable {
     // A cgroup can be removed once its last process has gone.
     Awaitility.await()
         .untilAsserted(() ->
-            Tool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
+            ExternalTool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
   }
 }

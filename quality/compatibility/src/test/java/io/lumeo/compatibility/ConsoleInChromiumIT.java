@@ -6,13 +6,13 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.testing.FakeDriver;
-import io.lumeo.testing.OpenIdProvider;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.FakeOidcProvider;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -52,26 +52,26 @@ class ConsoleInChromiumIT {
     makePool(archive, "1G"); // which nobody serves
     fill(directory);
     rememberTheLastMonth(directory);
-    try (var provider = OpenIdProvider.start();
-        var _ = LumeoUp.in(vouchedBy(provider, directory), withFakeDrivers(drivers))) {
+    try (var provider = FakeOidcProvider.start();
+        var _ = LumeoUpProcess.in(vouchedBy(provider, directory), withFakeDrivers(drivers))) {
       var browser =
-          Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
+          ExternalTool.of(List.of(ROOT.resolve("app/console/build").toString()))
               .with("LUMEO_DIR", directory.toString())
               .with("LUMEO_ARCHIVE", archive.toString())
               .with("NO_COLOR", "1")
-              .within(Timeouts.LONG_JOB);
+              .within(TestTimeouts.LONG_JOB);
       if (Boolean.getBoolean("rewrite")) {
         browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
       }
       var visitor = browser;
-      HostNetwork.exclusively(() -> visitor.run("browse").expectSuccess());
+      HostNetworkLock.exclusively(() -> visitor.run("browse").expectSuccess());
     }
   }
 
-  /// `lumeo` with [FakeDriver] and [TroubledDriver] registered in `directory`.
-  private static Tool withFakeDrivers(Path directory) throws IOException {
+  /// `lumeo` with [FakeDriver] and [UnhealthyFakeDriver] registered in `directory`.
+  private static ExternalTool withFakeDrivers(Path directory) throws IOException {
     var services = Files.createDirectories(directory.resolve("META-INF/services"));
-    var drivers = List.of(FakeDriver.class, TroubledDriver.class);
+    var drivers = List.of(FakeDriver.class, UnhealthyFakeDriver.class);
     Files.write(
         services.resolve(StorageDriver.class.getName()),
         drivers.stream().map(Class::getName).toList());
@@ -80,12 +80,12 @@ class ConsoleInChromiumIT {
       var classes = driver.getProtectionDomain().getCodeSource().getLocation();
       classPath.append(':').append(Path.of(URI.create(classes.toString())));
     }
-    return LumeoUp.brief().with("LUMEO_DRIVERS", classPath.toString());
+    return LumeoUpProcess.brief().with("LUMEO_DRIVERS", classPath.toString());
   }
 
   /// With much room for metadata, or the few blocks of one change could count as filling fast.
   private static void makePool(Path directory, String size) {
-    WholeCommand.run(
+    InProcessCli.run(
             "pool", "create", "--data-size", size, "--meta-size", "64M", "--dir", directory)
         .expectSuccess();
   }
@@ -110,7 +110,7 @@ class ConsoleInChromiumIT {
   }
 
   private static void lumeo(Path directory, String words) {
-    WholeCommand.run(
+    InProcessCli.run(
             Stream.concat(Stream.of(words.split(" ")), Stream.of("--dir", directory)).toArray())
         .expectSuccess();
   }
@@ -130,7 +130,7 @@ class ConsoleInChromiumIT {
 
   /// For a month the pool has been filling, up to about what it holds when the visitors come.
   private static void rememberTheLastMonth(Path directory) throws IOException {
-    var shown = WholeCommand.run("pool", "show", "--output", "json", "--dir", directory);
+    var shown = InProcessCli.run("pool", "show", "--output", "json", "--dir", directory);
     var uuid = UUID.matcher(shown.expectSuccess().stdout());
     assertThat(uuid.find()).as("%s", shown).isTrue();
     var key = new SeriesKey("local", uuid.group(1), SeriesMetric.DATA_USED);
@@ -152,12 +152,12 @@ class ConsoleInChromiumIT {
   }
 
   /// The directory, whose server is told of the provider.
-  private static Path vouchedBy(OpenIdProvider provider, Path directory) throws IOException {
+  private static Path vouchedBy(FakeOidcProvider provider, Path directory) throws IOException {
     var secret =
         Files.createFile(
             directory.resolve("oidc.secret"),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(secret, OpenIdProvider.SECRET);
+    Files.writeString(secret, FakeOidcProvider.SECRET);
     Files.writeString(
         directory.resolve("lumeo.yaml"),
         """
@@ -173,7 +173,7 @@ class ConsoleInChromiumIT {
             secretFile: %4$s
             roles: {operator: [staff]}
         """
-            .formatted(directory, provider.issuer(), OpenIdProvider.CLIENT, secret));
+            .formatted(directory, provider.issuer(), FakeOidcProvider.CLIENT, secret));
     return directory;
   }
 }

@@ -69,8 +69,8 @@ final class DriverContract {
     COMPARE
   }
 
-  private final ContractSite source;
-  private final ContractSite target;
+  private final DriverFixture source;
+  private final DriverFixture target;
   private final String targetPool;
   private final Random random;
   private final String prefix;
@@ -84,7 +84,7 @@ final class DriverContract {
   private final Set<String> notOfPolicy = new HashSet<>();
   private int names;
 
-  DriverContract(ContractSite source, ContractSite target, Random random) throws StorageSystemException {
+  DriverContract(DriverFixture source, DriverFixture target, Random random) throws StorageSystemException {
     this.source = source;
     this.target = target;
     this.targetPool = target.pool();
@@ -137,7 +137,7 @@ final class DriverContract {
     }
   }
 
-  private boolean write(ContractSite site, Volume written, byte[] model) throws Exception {
+  private boolean write(DriverFixture site, Volume written, byte[] model) throws Exception {
     int offset = random.nextInt(model.length / PAGE_BYTES) * PAGE_BYTES;
     int length = Math.min(random.nextInt(1, 128) * PAGE_BYTES, model.length - offset);
     byte value = (byte) random.nextInt(1, 128);
@@ -148,7 +148,7 @@ final class DriverContract {
     return accepted;
   }
 
-  private boolean discard(ContractSite site, Volume trimmed, byte[] model) throws Exception {
+  private boolean discard(DriverFixture site, Volume trimmed, byte[] model) throws Exception {
     int offset = random.nextInt(model.length / DISCARD_BYTES) * DISCARD_BYTES;
     int length = Math.min(random.nextInt(1, 9) * DISCARD_BYTES, model.length - offset);
     boolean accepted = site.discard(trimmed, new VolumeRange(offset, length));
@@ -263,7 +263,7 @@ final class DriverContract {
     }
   }
 
-  private void modify(ContractSite site, SequencedMap<String, byte[]> models) throws Exception {
+  private void modify(DriverFixture site, SequencedMap<String, byte[]> models) throws Exception {
     var uuid = pick(models);
     if (random.nextBoolean()) {
       write(site, find(site, uuid), models.get(uuid));
@@ -307,25 +307,25 @@ final class DriverContract {
     return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
   }
 
-  private static Volume find(ContractSite site, String uuid) throws StorageSystemException {
+  private static Volume find(DriverFixture site, String uuid) throws StorageSystemException {
     return site.system().basicInventory().volume(uuid).orElseThrow();
   }
 
-  private static Volume named(ContractSite site, String name) throws StorageSystemException {
+  private static Volume named(DriverFixture site, String name) throws StorageSystemException {
     return site.system().basicInventory().volumes().stream()
         .filter(one -> one.name().equals(name))
         .findFirst()
         .orElseThrow();
   }
 
-  private static void expectAll(ContractSite site, Map<String, byte[]> models) throws Exception {
+  private static void expectAll(DriverFixture site, Map<String, byte[]> models) throws Exception {
     var inventory = site.system().basicInventory();
     for (var model : models.entrySet()) {
       expect(site, inventory.volume(model.getKey()).orElseThrow(), model.getValue());
     }
   }
 
-  private static void expect(ContractSite site, Volume actual, byte[] model) throws Exception {
+  private static void expect(DriverFixture site, Volume actual, byte[] model) throws Exception {
     assertThat(actual.sizeBytes()).as(actual.name()).isEqualTo(model.length);
     assertThat(site.holds(actual, model)).as("the content of %s", actual.name()).isTrue();
   }

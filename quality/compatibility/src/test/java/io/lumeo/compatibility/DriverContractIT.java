@@ -13,11 +13,11 @@ import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Tag("ceph")
 class DriverContractIT {
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
 
   @SeededTest(seeds = 2, nightly = 30)
@@ -56,7 +56,7 @@ class DriverContractIT {
   void servedPool(Random random) throws Exception {
     newPool("served", 64 << 10).close();
     var served = directory.resolve("served");
-    try (var _ = LumeoUp.in(served);
+    try (var _ = LumeoUpProcess.in(served);
         var other = newPool("other", 64 << 10)) {
       var system =
           new DirectoryPoolSystem(
@@ -67,7 +67,7 @@ class DriverContractIT {
               InstantSource.system(),
               new Random());
       var site =
-          new ContractSite.OfDevices(system, PoolServerClient.find(served).orElseThrow()::open, true);
+          new DriverFixture.OfDevices(system, PoolServerClient.find(served).orElseThrow()::open, true);
       runBothWays(site, site("other", other), random, 1);
     }
   }
@@ -82,9 +82,9 @@ class DriverContractIT {
           lvcreate -q -T -L 120M --poolmetadatasize 8M --chunksize 128k far/pool
           """,
           guest.rig.disk(1));
-      checkSnapshotNames(new ContractSite.OfLvm(guest, "vg"));
+      checkSnapshotNames(new DriverFixture.OfLvm(guest, "vg"));
       new DriverContract(
-              new ContractSite.OfLvm(guest, "vg"), new ContractSite.OfLvm(guest, "far"), random)
+              new DriverFixture.OfLvm(guest, "vg"), new DriverFixture.OfLvm(guest, "far"), random)
           .run(1);
     }
   }
@@ -104,7 +104,7 @@ class DriverContractIT {
                   VolumeInspector.NONE);
       var socket = UnixDomainSocketAddress.of(cluster.nbdSocket(1));
       runBothWays(
-          new ContractSite.OfDevices(system, name -> NbdClient.connect(socket, name), true),
+          new DriverFixture.OfDevices(system, name -> NbdClient.connect(socket, name), true),
           site("other", other),
           random,
           1);
@@ -113,7 +113,7 @@ class DriverContractIT {
 
   @SeededTest(seeds = 1, nightly = 2)
   void ceph(Random random) throws Exception {
-    try (var rig = CephRig.start(directory.resolve("c"), CephRig.Release.INSTALLED);
+    try (var rig = CephTestCluster.start(directory.resolve("c"), CephTestCluster.Release.INSTALLED);
         var other = newPool("other", 64 << 10)) {
       var system =
           CephDriver.openOnHost(
@@ -124,31 +124,31 @@ class DriverContractIT {
               InstantSource.system(),
               VolumeInspector.NONE);
       runBothWays(
-          new ContractSite.OfCeph(rig, system, directory.resolve("export")),
+          new DriverFixture.OfCeph(rig, system, directory.resolve("export")),
           site("other", other),
           random,
-          Repetitions.of(1, 2));
+          TestRepetitions.of(1, 2));
     }
   }
 
   @Test
   void memory() throws StorageSystemException {
     var system =
-        new MemorySystem("memory", InstantSource.system())
+        new InMemoryStorageSystem("memory", InstantSource.system())
             .group("vg", 1L << 30)
             .thinPool("vg", "pool", 256 << 20, 8 << 20);
     new SnapshotNameContract(system, system.basicInventory().pool("pool").orElseThrow().uuid()).run();
   }
 
-  private static void checkSnapshotNames(ContractSite site) throws Exception {
+  private static void checkSnapshotNames(DriverFixture site) throws Exception {
     var contract = new SnapshotNameContract(site.system(), site.pool());
-    if (site instanceof ContractSite.OfDevices(_, var opener, var isNbd) && isNbd) {
+    if (site instanceof DriverFixture.OfDevices(_, var opener, var isNbd) && isNbd) {
       contract.checkExports(opener);
     }
     contract.run();
   }
 
-  private static void runBothWays(ContractSite one, ContractSite other, Random random, int rounds)
+  private static void runBothWays(DriverFixture one, DriverFixture other, Random random, int rounds)
       throws Exception {
     checkSnapshotNames(one);
     new DriverContract(one, other, random).run(rounds);
@@ -161,7 +161,7 @@ class DriverContractIT {
         new ThinVolumeManager.FormatOptions(blockBytes, 256 << 20, 8 << 20, PoolOptions.DEFAULT));
   }
 
-  private ContractSite site(String name, ThinVolumeManager volumes) {
+  private DriverFixture site(String name, ThinVolumeManager volumes) {
     var access =
         new PoolConnector() {
           @Override
@@ -174,7 +174,7 @@ class DriverContractIT {
             return List.of("--dir", directory.resolve(name).toString());
           }
         };
-    return new ContractSite.OfDevices(
+    return new DriverFixture.OfDevices(
         new PoolStorageSystem(
             name, access, directory.resolve("state"), InstantSource.system(), new Random()),
         volumes::open,

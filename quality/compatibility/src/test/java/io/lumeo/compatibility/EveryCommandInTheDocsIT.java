@@ -5,7 +5,7 @@ import io.lumeo.compatibility.cluster.ClusterTutorialIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.ceph.CephInTheManualIT;
-import io.lumeo.compatibility.cluster.ClusterCarePagesIT;
+import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,14 +31,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 public class EveryCommandInTheDocsIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// Those that need a host with an LVM of its own: [EveryCommandAboutHostsIT] runs them.
+  /// Those that need a host with an LVM of its own: [LvmDocsIT] runs them.
   private static final Set<String> ABOUT_HOSTS = Set.of("lvm.md", "agent.md");
 
   /// It restarts nine processes in a row: [io.lumeo.compatibility.cluster.ClusterUpgradeIT] runs it
   /// at night.
   public static final String UPGRADE = "cluster-upgrade.md";
 
-  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFilesIT] runs it
+  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFileStoreIT] runs it
   /// at night.
   public static final String FILES = "cluster-files.md";
 
@@ -60,10 +60,10 @@ public class EveryCommandInTheDocsIT {
         .map(document ->
             DynamicTest.dynamicTest(
                 ROOT.relativize(document.file()).toString(),
-                () -> new PageRunner(scratch).run(document)));
+                () -> new DocPageRunner(scratch).run(document)));
   }
 
-  private static List<Document> documents() throws IOException {
+  private static List<ExecutableDocPage> documents() throws IOException {
     try (var files = Files.walk(ROOT.resolve("docs"))) {
       return files
           .sorted()
@@ -75,7 +75,7 @@ public class EveryCommandInTheDocsIT {
           .filter(document -> !document.file().endsWith(CephInTheManualIT.PAGE))
           .filter(document -> !document.steps().isEmpty())
           .filter(
-              document -> ClusterCarePagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
+              document -> ClusterMaintenanceDocsIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(
               document -> ClusterSetUpPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
@@ -88,9 +88,9 @@ public class EveryCommandInTheDocsIT {
     }
   }
 
-  private static Document read(Path file) {
+  private static ExecutableDocPage read(Path file) {
     try {
-      return Document.read(file);
+      return ExecutableDocPage.read(file);
     } catch (IOException e) {
       throw new AssertionError("cannot read " + file, e);
     }

@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -152,7 +152,7 @@ class EveryCommandIsDocumentedIT {
   }
 
   private static String ask(List<String> arguments) {
-    return WholeCommand.run(arguments.toArray()).expectSuccess().stdout();
+    return InProcessCli.run(arguments.toArray()).expectSuccess().stdout();
   }
 
   private static List<String> pages() throws IOException {

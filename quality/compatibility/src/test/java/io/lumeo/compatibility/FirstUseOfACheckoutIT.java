@@ -2,8 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -99,10 +99,10 @@ class FirstUseOfACheckoutIT {
     var triedAlready = Files.createFile(app.resolve("aot-%s.log".formatted(Runtime.version())));
     Files.setLastModifiedTime(triedAlready, FileTime.from(Instant.now().plus(Duration.ofDays(1))));
     var lumeo =
-        Tool.of(List.of(checkout.resolve("bin/lumeo").toString()))
+        ExternalTool.of(List.of(checkout.resolve("bin/lumeo").toString()))
             .with("JAVA_HOME", System.getProperty("java.home"))
             .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-            .within(Timeouts.LONG_JOB);
+            .within(TestTimeouts.LONG_JOB);
 
     assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     assertThat(checkout.resolve("app/server/target/product/test-classes")).doesNotExist();
@@ -123,7 +123,7 @@ class FirstUseOfACheckoutIT {
       strings = {"volume", "up", "agent", "cluster master", "cluster datanode", "cluster gateway"})
   void everyRoleStartsFromTheCache(String command) {
     var said =
-        Tool.of(LumeoUp.command())
+        ExternalTool.of(LumeoUpProcess.command())
             .with("JAVA_HOME", System.getProperty("java.home"))
             .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot")
             .run((Object[]) (command + " --help").split(" ", -1))
@@ -162,9 +162,9 @@ class FirstUseOfACheckoutIT {
     var withoutNpm = Files.createDirectory(scratch.resolve("without-npm"));
     for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "rm")) {
       Files.createSymbolicLink(
-          withoutNpm.resolve(program), Path.of(Tool.named("which").run(program).stdout().strip()));
+          withoutNpm.resolve(program), Path.of(ExternalTool.named("which").run(program).stdout().strip()));
     }
-    var tool = Tool.of(List.of(build)).with("PATH", withoutNpm.toString());
+    var tool = ExternalTool.of(List.of(build)).with("PATH", withoutNpm.toString());
 
     assertThat(tool.run("check").expectExit(1).stderr()).contains("npm is missing");
     tool.run("pages").expectSuccess();
@@ -240,7 +240,7 @@ class FirstUseOfACheckoutIT {
   /// What was built, but for what makes its cache: so no time goes into one.
   private void buildWithoutTraining() throws IOException {
     var built = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
-    Tool.named("cp")
+    ExternalTool.named("cp")
         .run(
             "-r",
             BUILT.resolve("lib"),
@@ -256,7 +256,7 @@ class FirstUseOfACheckoutIT {
   }
 
   /// With a Java that does nothing.
-  private Tool counting() throws IOException {
+  private ExternalTool counting() throws IOException {
     var java = scratch.resolve("java");
     if (Files.notExists(java)) {
       Files.createDirectories(java.resolve("bin"));
@@ -273,8 +273,8 @@ class FirstUseOfACheckoutIT {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  private Tool lumeo() {
-    return Tool.of(List.of(checkout.resolve("bin/lumeo").toString()))
+  private ExternalTool lumeo() {
+    return ExternalTool.of(List.of(checkout.resolve("bin/lumeo").toString()))
         .with("PATH", scratch.resolve("bin") + ":" + System.getenv("PATH"))
         .with("JAVA_HOME", System.getProperty("java.home"));
   }

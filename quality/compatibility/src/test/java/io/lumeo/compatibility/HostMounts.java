@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.Mounts;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.TestMountCleaner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,30 +23,30 @@ public final class HostMounts implements AutoCloseable {
     var point = Files.createTempDirectory(directory, "nbdfuse");
     var pidFile = Path.of(point + ".pid");
     var server =
-        Tool.named("nbdfuse")
+        ExternalTool.named("nbdfuse")
             .start("--pidfile", pidFile, point, uri)
             .await(() -> Files.exists(pidFile));
     undo.push(() -> {
       try (server) {
-        Tool.named("fusermount3").run("-u", point).expectSuccess();
+        ExternalTool.named("fusermount3").run("-u", point).expectSuccess();
         server.awaitEnd();
       }
     });
     String device =
-        Tool.named("losetup")
+        ExternalTool.named("losetup")
             .run("--find", "--show", point.resolve("nbd"))
             .expectSuccess()
             .stdout()
             .strip();
-    undo.push(() -> Tool.named("losetup").run("--detach", device).expectSuccess());
+    undo.push(() -> ExternalTool.named("losetup").run("--detach", device).expectSuccess());
     return device;
   }
 
   /// Mounts the file system on the device and answers where.
   public Path mount(String device, String options) throws IOException {
     var point = Files.createTempDirectory(directory, "mount");
-    Tool.named("mount").run("-o", options, device, point).expectSuccess();
-    undo.push(() -> Mounts.unmount(point));
+    ExternalTool.named("mount").run("-o", options, device, point).expectSuccess();
+    undo.push(() -> TestMountCleaner.unmount(point));
     return point;
   }
 

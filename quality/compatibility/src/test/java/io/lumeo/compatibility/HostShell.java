@@ -11,8 +11,8 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
 public final class HostShell {
   private static final Pattern ASSIGNMENT = Pattern.compile("([a-z]+)=\\$\\((.*)\\)");
 
-  private final KernelRig rig;
+  private final UserModeLinuxGuest rig;
   private final Path directory;
   private final TimeSource time;
   private final MonitoringListener.Factory monitoring;
@@ -39,7 +39,7 @@ public final class HostShell {
   private CommandRunner commands;
 
   /// A shell in which no agent is started.
-  public HostShell(KernelRig rig, Path directory) {
+  public HostShell(UserModeLinuxGuest rig, Path directory) {
     this(
         rig,
         directory,
@@ -51,7 +51,7 @@ public final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param monitoring watches for the agent
-  public HostShell(KernelRig rig, Path directory, TimeSource time, MonitoringListener.Factory monitoring) {
+  public HostShell(UserModeLinuxGuest rig, Path directory, TimeSource time, MonitoringListener.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
     this.directory = directory;
@@ -89,7 +89,7 @@ public final class HostShell {
   /// Somebody who is told that an agent changes the same group right now, or was faster each time,
   /// asks again.
   private int lumeoInTurn(String line, StringBuilder output) {
-    long end = System.nanoTime() + Timeouts.HANG.toNanos();
+    long end = System.nanoTime() + TestTimeouts.HANG.toNanos();
     while (true) {
       var said = new StringBuilder();
       int exitCode = lumeo(line, said);

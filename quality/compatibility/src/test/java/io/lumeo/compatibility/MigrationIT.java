@@ -6,10 +6,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -56,7 +56,7 @@ class MigrationIT {
       sha256sum </dev/vg/data >/run/sum
       """;
 
-  private static CephRig ceph;
+  private static CephTestCluster ceph;
 
   @TempDir Path directory;
 
@@ -67,7 +67,7 @@ class MigrationIT {
 
   @BeforeAll
   static void startCeph(@TempDir Path home) throws IOException {
-    ceph = CephRig.start(home.resolve("c"));
+    ceph = CephTestCluster.start(home.resolve("c"));
   }
 
   @AfterAll
@@ -116,7 +116,7 @@ class MigrationIT {
     var stopped = new CountDownLatch(1);
     var writer = new FutureTask<>(() -> keepWriting(socket, stopped));
     try (var _ =
-        Tool.named("qemu-nbd")
+        ExternalTool.named("qemu-nbd")
             .start(
                 "--persistent", "--format=raw", "--socket=" + socket, ceph.qemuAddress("rbd/data"))
             .await(() -> ceph.rbd("status", "data").contains("watcher=") && Files.exists(socket))) {
@@ -150,7 +150,7 @@ class MigrationIT {
   @Test
   void thereAndBackBetweenCephAndAPoolAndACluster() throws Exception {
     var pool = directory.resolve("pool");
-    WholeCommand.run("pool", "create", "--dir", pool, "--data-size", "256M").expectSuccess();
+    InProcessCli.run("pool", "create", "--dir", pool, "--data-size", "256M").expectSuccess();
     try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 3, 1)) {
       configure(
           "{name: own, kind: pool, directory: %s}".formatted(pool),
@@ -182,10 +182,10 @@ class MigrationIT {
   private String move(String from, String to) {
     var config = directory.resolve("lumeo.yaml");
     var started =
-        WholeCommand.run("migration", "start", from + ":disk", to, "--config", config)
+        InProcessCli.run("migration", "start", from + ":disk", to, "--config", config)
             .expectSuccess();
     var finished =
-        WholeCommand.run("migration", "finish", from + ":disk", "--wait", "10m", "--config", config)
+        InProcessCli.run("migration", "finish", from + ":disk", "--wait", "10m", "--config", config)
             .expectSuccess();
     assertThat(finished.stdout()).contains(" 0 B transferred").doesNotContain(" stays on ");
     return started.stdout();

@@ -66,7 +66,7 @@ public abstract class OperationsSuite {
   /// A machine with one pool and three volumes in it, named `busy`, `quiet` and `foreign`. Somebody
   /// writes to `busy` all the time; `quiet` is used by the suite, through the place; that `foreign`
   /// was made by a person.
-  public interface Place extends AutoCloseable {
+  public interface Fixture extends AutoCloseable {
     StorageSystem system();
 
     /// The name of the pool that the volumes draw from.
@@ -102,10 +102,10 @@ public abstract class OperationsSuite {
   }
 
   private Path directory;
-  private Place place;
+  private Fixture place;
   private @Nullable Inventory seen;
 
-  public abstract Place open(Path directory) throws Exception;
+  public abstract Fixture open(Path directory) throws Exception;
 
   @BeforeAll
   void begin(@TempDir Path own) throws Exception {
@@ -123,7 +123,7 @@ public abstract class OperationsSuite {
 
   // --- words
 
-  public final Place place() {
+  public final Fixture place() {
     return place;
   }
 
@@ -312,7 +312,7 @@ public abstract class OperationsSuite {
             Duration.ZERO,
             new SizeOrPercent.Bytes(0),
             Duration.ZERO);
-    var room = new GrowthInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
+    var space = new GrowthInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
     var facts =
         new GrowthInputs(
             GrowthTarget.POOL_DATA,
@@ -320,7 +320,7 @@ public abstract class OperationsSuite {
             pool.data().sizeBytes(),
             pool.data(),
             null,
-            room,
+            space,
             null,
             null,
             null,

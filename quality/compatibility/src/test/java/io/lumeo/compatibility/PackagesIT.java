@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
-import io.lumeo.testing.rig.OwnMounts;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Requires.Modifier;
 import java.lang.module.ModuleFinder;
@@ -43,9 +43,9 @@ class PackagesIT {
     var dir = scratch.resolve(withCaches ? "dist" : "quick");
     if (Files.notExists(dir)) {
       var dist = ROOT.resolve("packaging/dist").toString();
-      Tool.of(withCaches ? List.of(dist) : List.of(dist, "--quick"))
+      ExternalTool.of(withCaches ? List.of(dist) : List.of(dist, "--quick"))
           .with("JAVA_HOME", System.getProperty("java.home"))
-          .within(Timeouts.LONG_JOB)
+          .within(TestTimeouts.LONG_JOB)
           .run(dir)
           .expectSuccess();
     }
@@ -53,8 +53,8 @@ class PackagesIT {
   }
 
   /// Runs what follows in another root directory, with mounts that end with it.
-  private static Tool in(Path root, String user, String... words) {
-    var command = new ArrayList<>(OwnMounts.with());
+  private static ExternalTool in(Path root, String user, String... words) {
+    var command = new ArrayList<>(PrivateMountNamespace.with());
     command.addAll(
         List.of(
             "sh",
@@ -64,7 +64,7 @@ class PackagesIT {
             user,
             root.toString()));
     command.addAll(List.of(words));
-    return Tool.of(command);
+    return ExternalTool.of(command);
   }
 
   private static Path made(String glob) throws IOException {
@@ -80,13 +80,13 @@ class PackagesIT {
   @Test
   void theArchiveRunsWhereItIsUnpackedWithAJavaOfItsOwn() throws IOException {
     var place = Files.createDirectory(scratch.resolve("a place"));
-    Tool.named("tar").run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place).expectSuccess();
+    ExternalTool.named("tar").run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place).expectSuccess();
     Path home;
     try (var unpacked = Files.list(place)) {
       home = unpacked.findFirst().orElseThrow();
     }
     var bare =
-        Tool.of(List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
+        ExternalTool.of(List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
   }
@@ -94,9 +94,9 @@ class PackagesIT {
 @Test
 void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
   var home = Files.createDirectory(scratch.resolve("licenses"));
-  Tool.named("tar").run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home).expectSuccess();
+  ExternalTool.named("tar").run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home).expectSuccess();
   var query = ".metadata.component, .components[] | .name + \"-\" + .version";
-  var components = Tool.named("jq").run("-r", query, home.resolve("share/doc/sbom.cdx.json")).expectSuccess().stdout().lines().toList();
+  var components = ExternalTool.named("jq").run("-r", query, home.resolve("share/doc/sbom.cdx.json")).expectSuccess().stdout().lines().toList();
   try (var jars = Files.list(home.resolve("lib"))) {
     assertThat(jars.map(jar -> jar.getFileName().toString().replace(".jar", ""))).isNotEmpty().isSubsetOf(components);
   }
@@ -107,8 +107,8 @@ void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
 @Nightly
 @Test
 void theCiWorkflowPassesActionlint() {
-  var fetch = Tool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
-var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
+  var fetch = ExternalTool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
+var actionlint = ExternalTool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
   actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
 }
 
@@ -117,11 +117,11 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
   @Test
   void theCacheOfTheArchiveFitsWhereItIsUnpacked() throws IOException {
     var home = Files.createDirectory(scratch.resolve("another place"));
-    Tool.named("tar")
+    ExternalTool.named("tar")
         .run("-xf", find(dist(true), "lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
         .expectSuccess();
     var lumeo =
-        Tool.of(List.of(home.resolve("bin/lumeo").toString()))
+        ExternalTool.of(List.of(home.resolve("bin/lumeo").toString()))
             .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot");
     assertThat(lumeo.run("volume", "list", "--help").expectSuccess().stdout())
         .contains("Opened AOT cache " + home.resolve("lumeo-own.aot"));
@@ -141,7 +141,7 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
     return modular;
   }
 
-  private static void serves(Tool lumeo, Path directory) {
+  private static void serves(ExternalTool lumeo, Path directory) {
     var server = lumeo.start("up", directory, "--nbd", "unix", "--rest", "0");
     try (server) {
       server.await(() -> Files.exists(directory.resolve("server.json")));
@@ -154,12 +154,12 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
   @Test
   void theRuntimeHasWhatTheJarsAskOfJava() throws IOException {
     var home = Files.createDirectory(scratch.resolve("modules"));
-    Tool.named("tar")
+    ExternalTool.named("tar")
         .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
         .expectSuccess();
     var has =
         modulesIn(
-            Tool.of(List.of(home.resolve("runtime/bin/java").toString()))
+            ExternalTool.of(List.of(home.resolve("runtime/bin/java").toString()))
                 .run("--list-modules")
                 .expectSuccess()
                 .stdout());
@@ -232,7 +232,7 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
     assertThat(tree.resolve("etc/lumeo")).doesNotExist();
     assertThat(tree.resolve("var/lib/lumeo")).doesNotExist();
     assertThat(tree.resolve("var/lib/lumeo-helper")).doesNotExist();
-    Tool.named("thin_check").run(tree.resolve("srv/pool/pool.meta")).expectSuccess();
+    ExternalTool.named("thin_check").run(tree.resolve("srv/pool/pool.meta")).expectSuccess();
   }
 
   /// What editors, Prometheus and Grafana are given.
@@ -292,13 +292,13 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
   @Test
   void theImageIsWholeAndServesWithNoSystemAroundIt() throws IOException {
     var copied = scratch.resolve("copied");
-    Tool.named("skopeo")
-        .within(Timeouts.LONG_JOB)
+    ExternalTool.named("skopeo")
+        .within(TestTimeouts.LONG_JOB)
         .run("--insecure-policy", "copy", "oci-archive:" + made("*.oci.tar"), "dir:" + copied)
         .expectSuccess();
     var root = Files.createDirectory(scratch.resolve("image"));
     var layers =
-        Tool.named("jq")
+        ExternalTool.named("jq")
             .run("-r", ".layers[].digest | ltrimstr(\"sha256:\")", copied.resolve("manifest.json"))
             .expectSuccess()
             .stdout()
@@ -306,7 +306,7 @@ var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout(
             .toList();
     assertThat(layers).hasSize(2);
     for (var layer : layers) {
-      Tool.named("tar").run("-xzf", copied.resolve(layer), "-C", root).expectSuccess();
+      ExternalTool.named("tar").run("-xzf", copied.resolve(layer), "-C", root).expectSuccess();
     }
     Files.createDirectories(root.resolve("proc"));
     var lumeo = in(root, "10001:10001", "/opt/lumeo/runtime/bin/java", "@/etc/lumeo.options");

@@ -16,8 +16,8 @@ import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.service.client.DirectoryPoolSystem;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -46,7 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("alerts")
 @Tag("rest")
 class PrometheusReadsOurMetricsIT {
-  private static final Path RULES = Repository.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
+  private static final Path RULES = RepositoryPaths.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
   private static final Pattern ALERT =
       Pattern.compile("\"alertname\":\"(\\w+)\"[^}]*?\"severity\":\"(\\w+)\"");
 
@@ -55,8 +55,8 @@ class PrometheusReadsOurMetricsIT {
 
   @Test
   void theRulesAreInOrderAndEachFiresWhenItShould() {
-    Tool.named("promtool").run("check", "rules", RULES).expectSuccess();
-    Tool.named("promtool")
+    ExternalTool.named("promtool").run("check", "rules", RULES).expectSuccess();
+    ExternalTool.named("promtool")
         .run("test", "rules", RULES.resolveSibling("lumeo.rules.test.yaml"))
         .expectSuccess();
   }
@@ -74,7 +74,7 @@ class PrometheusReadsOurMetricsIT {
     assertThat(rules.size()).isGreaterThan(30);
     // JSON is YAML.
     var panels = Files.writeString(directory.resolve("panels.yaml"), file.toString());
-    Tool.named("promtool").run("check", "rules", panels).expectSuccess();
+    ExternalTool.named("promtool").run("check", "rules", panels).expectSuccess();
   }
 
   /// Those about the agent's metrics, asked of a Prometheus that has read all of them: a name, a
@@ -87,7 +87,7 @@ class PrometheusReadsOurMetricsIT {
       for (var question : questions("fleet", "pool", "policy")) {
         var asked = question.replaceAll("\\$\\w+", ".*");
         prometheus.await(
-            "/api/v1/query?query=" + WebProgram.encoded(asked),
+            "/api/v1/query?query=" + ExternalHttpService.encoded(asked),
             answer -> answer.contains("\"success\"") && !answer.contains("\"result\":[]"));
       }
     }
@@ -97,7 +97,7 @@ class PrometheusReadsOurMetricsIT {
     var mapper = JsonMapper.builder().build();
     var questions = new ArrayList<String>();
     for (var board : boards) {
-      var json = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
+      var json = RepositoryPaths.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
       for (var panel : mapper.readTree(Files.readString(json)).get("panels")) {
         panel.get("targets").forEach(target -> questions.add(target.get("expr").stringValue()));
       }
@@ -110,7 +110,7 @@ class PrometheusReadsOurMetricsIT {
     page.update(everything(), Instant.now());
     var text = directory.resolve("metrics");
     Files.write(text, page.text(Instant.now()));
-    var result = Tool.named("sh").run("-c", "exec promtool check metrics < \"$1\"", "sh", text);
+    var result = ExternalTool.named("sh").run("-c", "exec promtool check metrics < \"$1\"", "sh", text);
     assertThat(result.stdout() + result.stderr()).isEmpty();
     result.expectSuccess();
   }
@@ -118,20 +118,20 @@ class PrometheusReadsOurMetricsIT {
   /// The same trouble, by its fetched metrics there and by its observations here.
   @Test
   void prometheusFindsTheSameAlertsAsWe() throws IOException {
-    var trouble = trouble();
-    page.update(trouble, Instant.now());
+    var fault = fault();
+    page.update(fault, Instant.now());
     try (var metrics = serve();
         var prometheus = start(metrics.port())) {
       var ours = new TreeSet<String>();
       var evaluation =
-          AlertEvaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now());
+          AlertEvaluator.evaluate(AlertState.empty(), fault, AlertSettings.defaults(), Instant.now());
       evaluation
           .firing()
           .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().label()));
       assertThat(ours).hasSizeGreaterThan(5);
       var query =
           "/api/v1/query?query="
-              + WebProgram.encoded(
+              + ExternalHttpService.encoded(
                   "count by (alertname, severity) (ALERTS{alertstate=\"firing\"})");
       prometheus.await(query, body -> alerts(body).containsAll(ours));
       // There, nothing is inhibited and each step is an alert: milder ones fire beside the gravest.
@@ -152,7 +152,7 @@ class PrometheusReadsOurMetricsIT {
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L << 20, Set.of(), null, null);
     }
-    var port = WebProgram.freePort();
+    var port = ExternalHttpService.freePort();
     var configuration =
         Files.writeString(
             directory.resolve("lumeo.yaml"),
@@ -229,7 +229,7 @@ class PrometheusReadsOurMetricsIT {
     return alerts;
   }
 
-  private WebProgram start(int metrics) throws IOException {
+  private ExternalHttpService start(int metrics) throws IOException {
     var configuration = directory.resolve("prometheus.yml");
     Files.writeString(
         configuration,
@@ -241,9 +241,9 @@ class PrometheusReadsOurMetricsIT {
             static_configs: [{targets: ["127.0.0.1:%d"]}]
         """
             .formatted(RULES, metrics));
-    var port = WebProgram.freePort();
-    return WebProgram.ready(
-        Tool.named("prometheus")
+    var port = ExternalHttpService.freePort();
+    return ExternalHttpService.ready(
+        ExternalTool.named("prometheus")
             .start(
                 "--config.file=" + configuration,
                 "--storage.tsdb.path=" + directory.resolve("data"),
@@ -278,7 +278,7 @@ class PrometheusReadsOurMetricsIT {
   }
 
   /// Everything that is told at once, in trouble.
-  private static List<MetricSample> trouble() {
+  private static List<MetricSample> fault() {
     var pool = Map.of("host", "db1", "vg", "vg0", "pool", "p");
     var snapshot = Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "s");
     var group = Map.of("host", "db1", "vg", "vg0");

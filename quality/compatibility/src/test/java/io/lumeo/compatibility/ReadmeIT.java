@@ -2,7 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ReadmeIT {
   @Test
   void theReadmeDoesWhatItSays(@TempDir Path scratch) throws Exception {
-    var readme = Document.read(Repository.path(Path.of("README.md")));
+    var readme = ExecutableDocPage.read(RepositoryPaths.path(Path.of("README.md")));
     assertThat(readme.script()).contains("lumeo up");
-    new PageRunner(scratch).run(readme);
+    new DocPageRunner(scratch).run(readme);
   }
 }

@@ -11,10 +11,10 @@ import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.compatibility.cluster.S3Cluster;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ class S3ClientsIT {
   private S3Cluster cluster;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path directory) throws IOException {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws IOException {
     cluster = S3Cluster.start(directory);
   }
 
@@ -94,7 +94,7 @@ class S3ClientsIT {
           .doesNotContain(administrator.secret());
     }
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .ignoreExceptionsInstanceOf(NoSuchFileException.class)
         .untilAsserted(() -> requireLogged(administrator));
   }
@@ -236,6 +236,6 @@ class S3ClientsIT {
   }
 
   private static void requireSame(Path one, Path other) {
-    Tool.named("diff").run("--recursive", one, other).expectSuccess();
+    ExternalTool.named("diff").run("--recursive", one, other).expectSuccess();
   }
 }

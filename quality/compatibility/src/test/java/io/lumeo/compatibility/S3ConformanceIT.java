@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -90,8 +90,8 @@ class S3ConformanceIT {
       // Pytest's own tracebacks parse the 20,000 lines of the suite anew at each failure. And with
       // one attempt the SDK hides no error of ours.
       var result =
-          Tool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
-              .within(Timeouts.LONG_JOB)
+          ExternalTool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
+              .within(TestTimeouts.LONG_JOB)
               .with("PYTHONPATH", home.resolve("python").toString())
               .with("S3TEST_CONF", settings.toString())
               .with("AWS_MAX_ATTEMPTS", "1")

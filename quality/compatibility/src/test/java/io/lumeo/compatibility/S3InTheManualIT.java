@@ -29,6 +29,6 @@ class S3InTheManualIT {
 
   private static void run(String name, Path scratch) throws IOException, InterruptedException {
     var page = Path.of(System.getProperty("lumeo.root"), "docs/how-to", name).toAbsolutePath();
-    new PageRunner(scratch).run(Document.read(page));
+    new DocPageRunner(scratch).run(ExecutableDocPage.read(page));
   }
 }

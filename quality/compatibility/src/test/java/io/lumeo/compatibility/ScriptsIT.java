@@ -2,8 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,16 +43,16 @@ class ScriptsIT {
 
   /// Lets the machine have this program.
   private void real(String program) throws IOException {
-    program(programs.resolve(program), "exec " + Tool.find(program) + " \"$@\"");
+    program(programs.resolve(program), "exec " + ExternalTool.find(program) + " \"$@\"");
   }
 
   /// Runs a script with the test's programs and variables, and nothing else.
-  private Tool.Result run(Path script, List<String> variables, Object... arguments) {
+  private ExternalTool.Result run(Path script, List<String> variables, Object... arguments) {
     var line = new ArrayList<Object>(List.of("-i", "PATH=" + programs, "HOME=" + scratch));
     line.addAll(variables);
     line.addAll(List.of("/bin/bash", script));
     line.addAll(List.of(arguments));
-    return Tool.named("env").run(line.toArray());
+    return ExternalTool.named("env").run(line.toArray());
   }
 
   // bin/lumeo
@@ -65,7 +65,7 @@ class ScriptsIT {
     Files.createFile(home.resolve("lumeo-25.0.1+8.aot"));
     real("readlink");
     Files.createDirectories(home.resolve("bin"));
-    return Files.copy(Repository.path(Path.of("bin/lumeo")), home.resolve("bin/lumeo"));
+    return Files.copy(RepositoryPaths.path(Path.of("bin/lumeo")), home.resolve("bin/lumeo"));
   }
 
   /// A JDK that says where it is in place of running anything.
@@ -151,7 +151,7 @@ class ScriptsIT {
 
     for (var file : List.of("jvm/common.options", "jvm/" + role + ".options")) {
       assertThat(arguments).contains("@" + scratch.resolve("lumeo").resolve(file));
-      assertThat(Repository.path(Path.of("app/server/src/main/lumeo", file)))
+      assertThat(RepositoryPaths.path(Path.of("app/server/src/main/lumeo", file)))
           .content()
           .doesNotContain("TieredStopAtLevel");
     }
@@ -163,7 +163,7 @@ class ScriptsIT {
     var checkout = installed().getParent().getParent();
     var sources = Files.createDirectories(checkout.resolve("app/server/src"));
     var build = Path.of("app/server/build-if-needed");
-    Files.copy(Repository.path(build), checkout.resolve(build));
+    Files.copy(RepositoryPaths.path(build), checkout.resolve(build));
 
     var outcome = run(checkout.resolve("bin/lumeo"), root(), "up").expectExit(1);
 
@@ -181,12 +181,12 @@ class ScriptsIT {
   private Path dev() throws IOException {
     Files.createDirectories(scratch.resolve("quality/rig"));
     var packages = Path.of("quality/rig/packages.txt");
-    Files.copy(Repository.path(packages), scratch.resolve(packages));
+    Files.copy(RepositoryPaths.path(packages), scratch.resolve(packages));
     for (var program : List.of("dirname", "mkdir", "rm", "sort", "cat", "grep")) {
       real(program);
     }
     program(programs.resolve("id"), "echo 1000");
-    return Files.copy(Repository.path(Path.of("dev")), scratch.resolve("dev"));
+    return Files.copy(RepositoryPaths.path(Path.of("dev")), scratch.resolve("dev"));
   }
 
   private static List<String> javaHome() {
@@ -306,7 +306,7 @@ class ScriptsIT {
     }
     program(programs.resolve("shellcheck"), "exit 0");
     program(programs.resolve("mvn"), "echo \"$*\"");
-    Tool.named("git").run("init", scratch).expectSuccess();
+    ExternalTool.named("git").run("init", scratch).expectSuccess();
     commit("first");
     return script;
   }
@@ -314,7 +314,7 @@ class ScriptsIT {
   private void commit(String newFile) throws IOException {
     Files.createFile(scratch.resolve(newFile));
     var git =
-        Tool.of(
+        ExternalTool.of(
             List.of(
                 "git",
                 "-C",
@@ -359,7 +359,7 @@ class ScriptsIT {
   void pastChangesAreTimedWithTheFilesThatTheyChanged() throws IOException {
     devInARepository();
     var path = Path.of("quality/check/time-changes");
-    var script = Files.copy(Repository.path(path), scratch.resolve(path));
+    var script = Files.copy(RepositoryPaths.path(path), scratch.resolve(path));
     for (var program : List.of("bash", "comm", "cut", "seq", "touch", "wc", "xargs")) {
       real(program);
     }

@@ -48,7 +48,7 @@ class SnapshotCopiesIT {
   @TempDir Path dir;
 
   @Test
-  void whatIsThereAlreadyIsNotCarriedAgain() throws IOException, StorageSystemException {
+  void whatIsThereAlreadyIsNotTransferredAgain() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
           """
@@ -150,7 +150,7 @@ class SnapshotCopiesIT {
           lvcreate -q -T -L 60M --poolmetadatasize 4M far/pool
           """,
           guest.rig.disk(1));
-      var far = new ContractSite.OfLvm(guest, "far");
+      var far = new DriverFixture.OfLvm(guest, "far");
       snapshot(guest, "one");
       var first = copy(guest, "one", ProgressMonitor.none());
       assertThat(first.warnings()).singleElement().asString().contains("512-byte", "4096-byte");
@@ -201,7 +201,7 @@ class SnapshotCopiesIT {
       open.volumes().createVolume("small", size, Set.of(), null, null);
       try (var device = open.volumes().open("small")) {
         device.write(
-            size - MIB - 7, MemorySegment.ofArray(Contents.random(new Random(2), 1 << 20)));
+            size - MIB - 7, MemorySegment.ofArray(DeviceContents.random(new Random(2), 1 << 20)));
       }
       open.volumes().createSnapshot("odd", "small", Set.of());
     }
@@ -222,7 +222,7 @@ class SnapshotCopiesIT {
   private static String sum(PoolConnector pool, String volume) throws IOException {
     try (var open = pool.connect();
         var device = open.volumes().open(volume)) {
-      return Contents.sha256(device);
+      return DeviceContents.sha256(device);
     }
   }
 

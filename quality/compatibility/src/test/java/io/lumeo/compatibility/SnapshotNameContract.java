@@ -41,7 +41,7 @@ final class SnapshotNameContract {
     apply(snapshot(b, "monday"));
   }
 
-  void checkExports(ContractSite.Opener nbd) throws Exception {
+  void checkExports(DriverFixture.Opener nbd) throws Exception {
     try (var first = nbd.open("a@monday");
         var second = nbd.open("b@monday")) {
       assertThat(first.sizeBytes()).isEqualTo(A_BYTES);

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.commands.SshCommandRunner;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ public final class SshHost implements AutoCloseable {
   public SshHost(Path directory, String setUp) throws IOException {
     this.directory = Files.createDirectories(directory);
     for (var key : List.of("key", "host_key")) {
-      Tool.named("ssh-keygen")
+      ExternalTool.named("ssh-keygen")
           .run("-q", "-t", "ed25519", "-N", "", "-f", directory.resolve(key))
           .expectSuccess();
     }
@@ -34,7 +34,7 @@ public final class SshHost implements AutoCloseable {
         Defaults !fqdn, !syslog, use_pty, loglinelen=0, logfile=%s/sudo.log
         anna ALL = (root) NOPASSWD: %s
         """
-            .formatted(directory, Tool.find("env")));
+            .formatted(directory, ExternalTool.find("env")));
     write(
         "sshd",
         """
@@ -47,7 +47,7 @@ public final class SshHost implements AutoCloseable {
         %2$s
         exec %3$s -i -f /dev/null -h %1$s/host_key -o StrictModes=no
         """
-            .formatted(directory, setUp, Tool.find("sshd")));
+            .formatted(directory, setUp, ExternalTool.find("sshd")));
     write(
         "ssh_config",
         """
@@ -59,7 +59,7 @@ public final class SshHost implements AutoCloseable {
             .formatted(directory));
     write(
         "ssh",
-        "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(Tool.find("ssh"), directory));
+        "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(ExternalTool.find("ssh"), directory));
   }
 
   private void write(String name, String text) throws IOException {
@@ -77,7 +77,7 @@ public final class SshHost implements AutoCloseable {
   }
 
   /// The program with an `ssh` that knows this host.
-  public Tool knownTo(Tool program) {
+  public ExternalTool knownTo(ExternalTool program) {
     return program.with("PATH", directory + ":" + System.getenv("PATH"));
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,16 +28,16 @@ class TerminalIT {
 
   private Stream<String> words(String... command) {
     return Stream.of(
-            LumeoUp.command().stream(), Stream.of(command), Stream.of("--dir", pool.toString()))
+            LumeoUpProcess.command().stream(), Stream.of(command), Stream.of("--dir", pool.toString()))
         .flatMap(words -> words);
   }
 
-  private Tool.Result lumeo(String... command) {
-    return Tool.of(words(command).toList()).run();
+  private ExternalTool.Result lumeo(String... command) {
+    return ExternalTool.of(words(command).toList()).run();
   }
 
   /// Runs a command on a terminal where nobody types. Output and errors are both the terminal's.
-  private Tool.Result onATerminal(String... command) {
+  private ExternalTool.Result onATerminal(String... command) {
     return typed(quoted(words(command)));
   }
 
@@ -47,8 +47,8 @@ class TerminalIT {
         .collect(Collectors.joining(" "));
   }
 
-  private static Tool.Result typed(String line) {
-    return Tool.named("script").run("--quiet", "--return", "--command", line, "/dev/null");
+  private static ExternalTool.Result typed(String line) {
+    return ExternalTool.named("script").run("--quiet", "--return", "--command", line, "/dev/null");
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ class ClusterModelTest {
 
   @ParameterizedTest(name = "{1} seeds from {0}")
   @MethodSource("seeds")
-  void noPromiseIsBrokenAndAllIsWholeAgain(long first, int count) throws IOException {
+  void invariantsHoldAndTheClusterRecovers(long first, int count) throws IOException {
     int answered = 0;
     int destroyed = 0;
     for (long seed = first; seed < first + count; seed++) {
@@ -43,10 +43,10 @@ class ClusterModelTest {
   @Test
   void aSeedAlwaysGivesTheSameHistory() throws IOException {
     for (long seed = 1; seed <= 3; seed++) {
-      var once = new Trace(true);
-      var again = new Trace(true);
-      var _ = History.run(seed, once);
-      var _ = History.run(seed, again);
+      var once = new SimulationTrace(true);
+      var again = new SimulationTrace(true);
+      var _ = VolumeSimulation.run(seed, once);
+      var _ = VolumeSimulation.run(seed, again);
 
       assertThat(again.lines()).isEqualTo(once.lines()).hasSizeGreaterThan(100);
     }
@@ -58,18 +58,18 @@ class ClusterModelTest {
       return Stream.of(Arguments.of(one, 1));
     }
     var wanted = Integer.getInteger("seeds");
-    int count = wanted != null ? wanted : Repetitions.of(2000, 20_000);
+    int count = wanted != null ? wanted : TestRepetitions.of(2000, 20_000);
     long first = wanted != null ? new SplittableRandom().nextLong(1L << 40) : 1;
     return IntStream.iterate(0, done -> done < count, done -> done + SEEDS_AT_ONCE)
         .mapToObj(done -> Arguments.of(first + done, Math.min(SEEDS_AT_ONCE, count - done)));
   }
 
-  private static History.Ending run(long seed) throws IOException {
+  private static VolumeSimulation.Outcome run(long seed) throws IOException {
     if (Long.getLong("seed") != null) {
       return runTraced(seed);
     }
     try {
-      return History.run(seed, new Trace(false));
+      return VolumeSimulation.run(seed, new SimulationTrace(false));
     } catch (AssertionError | RuntimeException | ClusterException e) {
       var _ = runTraced(seed);
       throw new AssertionError(
@@ -77,18 +77,18 @@ class ClusterModelTest {
     }
   }
 
-  private static History.Ending runTraced(long seed) throws IOException {
-    var trace = new Trace(true);
+  private static VolumeSimulation.Outcome runTraced(long seed) throws IOException {
+    var trace = new SimulationTrace(true);
     var file = Path.of("target", "history-%d.txt".formatted(seed)).toAbsolutePath();
     try {
-      return History.run(seed, trace);
+      return VolumeSimulation.run(seed, trace);
     } catch (AssertionError | RuntimeException | ClusterException e) {
       var lines = trace.lines();
       throw new AssertionError(
           "-Dseed=%d: %s\nThe whole trace is in %s. Its end:\n%s"
               .formatted(
                   seed,
-                  History.reason(e),
+                  VolumeSimulation.reason(e),
                   file,
                   String.join(
                       "\n", lines.subList(Math.max(0, lines.size() - TRACE_LINES), lines.size()))),

@@ -1,6 +1,6 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,7 +26,7 @@ class DatanodeFailuresTest {
   @SeededTest(seeds = 5, nightly = 100)
   void aDeadDatanodeIsSuspectedAfterThreeSecondsAndReplacedAfterFive(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var node = it.holder();
     var pings = it.watch(DatanodeRequest.Ping.class);
 
@@ -41,7 +41,7 @@ class DatanodeFailuresTest {
     it.cluster.run(seconds(1.75));
     assertThat(it.isUp(node)).isFalse();
 
-    assertThat(it.awaitWhole()).isLessThan(seconds(5));
+    assertThat(it.awaitFullyReplicated()).isLessThan(seconds(5));
     assertThat(it.allExtents())
         .allMatch(extent -> extent.current().size() == 3 && !extent.located().contains(node));
     assertThat(it.status().problems())
@@ -54,7 +54,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void lateHeartbeatsStartNoRepair(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var node = it.holder();
     var syncs = it.watch(DatanodeRequest.Resync.class);
 
@@ -68,7 +68,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aDatanodeThatOnlyTheLeaderCannotReachIsNotDeclaredDown(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var node = it.holder();
 
     it.cluster.partition(List.of(node), List.of(it.cluster.leader()));
@@ -83,11 +83,11 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aDatanodeThatComesBackAfterItWasReplacedIsEmptied(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var node = it.holder();
     it.cluster.kill(node);
     it.awaitDown(node);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
 
     it.cluster.start(node);
 
@@ -96,7 +96,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void theMostEndangeredExtentsAreRepairedFirst(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 8, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 8, thin(3));
     it.cluster.create("fragile", 6, thin(2));
     var fragile = it.cluster.attach("gateway-1", "fragile");
     it.cluster.write(fragile, 0, 6 * it.extentBytes, 1);
@@ -112,7 +112,7 @@ class DatanodeFailuresTest {
 
     it.cluster.kill("datanode-1");
     it.awaitDown("datanode-1");
-    it.awaitWhole();
+    it.awaitFullyReplicated();
 
     var order = syncs.stream().map(sync -> sync.getValue().pid()).distinct().toList();
     assertThat(endangered).isNotEmpty().contains(order.getFirst());
@@ -123,9 +123,9 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aTargetThatFillsUpKeepsNoHalfReplicaAndRepairGoesOnWhenThereIsRoom(Random random)
+  void aFullTargetKeepsNoPartialReplicaAndRepairResumesWithFreeSpace(Random random)
       throws IOException {
-    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(3));
     it.detach();
     it.cluster.start("datanode-4");
     it.cluster.kill("datanode-1");
@@ -145,12 +145,12 @@ class DatanodeFailuresTest {
         .anyMatch(line -> line.contains("add a disk or a datanode"));
 
     it.store("datanode-4").setCapacity(Shape.SMALL.diskBytes());
-    it.awaitWhole();
+    it.awaitFullyReplicated();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void repairKeepsToItsLimit(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     it.detach();
     it.cluster.call(new AdminRequest.LimitRepair(it.blockBytes));
     var node = it.holder();
@@ -158,21 +158,21 @@ class DatanodeFailuresTest {
     it.cluster.kill(node);
     it.awaitDown(node);
 
-    assertThat(it.awaitWhole()).as("eight blocks").isBetween(seconds(6), seconds(11));
+    assertThat(it.awaitFullyReplicated()).as("eight blocks").isBetween(seconds(6), seconds(11));
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void repairKeepsWhatSnapshotsShare(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     for (int round = 2; round < 6; round++) {
-      it.cluster.snapshot(Scenario.VOLUME, "snapshot-" + round);
+      it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot-" + round);
       it.cluster.await(it.startWrite(0, round));
     }
     var node = it.holder();
 
     it.cluster.kill(node);
     it.awaitDown(node);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
 
     assertThat(it.extent(0).current())
         .allMatch(holder -> it.store(holder).usedBytes() == it.extentBytes + 4L * it.blockBytes);
@@ -180,7 +180,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void anExtentIsRepairedWhileItIsWrittenWithoutPause(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     var node = it.holder();
     var syncs = it.watch(DatanodeRequest.Resync.class);
     it.cluster.kill(node);
@@ -203,7 +203,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aReplicaThatKeepsFallingBehindIsReplaced(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     var node = it.holder();
     it.cluster.partition(List.of("gateway-1"), List.of(node));
 
@@ -218,7 +218,7 @@ class DatanodeFailuresTest {
   @Test
   void thousandsOfReplicasAreReportedRepairedAndCollectedInPages() throws IOException {
     var shape = new Shape(new ExtentGeometry(16, 1), 3, 3, 1, 1, 1 << 20);
-    var it = new Scenario(new Random(1), shape, 1, thin(3));
+    var it = new ClusterScenario(new Random(1), shape, 1, thin(3));
     it.cluster.create("large", 2100, thin(3));
     var large = it.cluster.attach("gateway-1", "large");
     it.cluster.write(large, 0, 2100 * 16, 1);
@@ -229,7 +229,7 @@ class DatanodeFailuresTest {
     it.cluster.kill(it.cluster.leader());
     it.cluster.start("datanode-1");
     it.cluster.runUntil("it is filled", () -> it.store("datanode-1").usedBytes() == 2101 * 16);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
     it.cluster.submit(new ClusterVolumeChange.Delete("large"));
 
     it.cluster.runUntil("all is free", () -> it.cluster.state().space().allocatedBytes() == 3 * 16);
@@ -238,7 +238,7 @@ class DatanodeFailuresTest {
   @SeededTest(seeds = 3, nightly = 100)
   void withTooFewReplicasWritesWaitForRepairIfTheVolumeSaysSo(Random random) throws IOException {
     var it =
-        new Scenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(2, 2, false, null, false));
+        new ClusterScenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(2, 2, false, null, false));
     var node = it.holder();
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
 
@@ -250,9 +250,9 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void whenAllReplicasAreDownTheClusterSaysSoAndGoesOnWhenOneIsBack(Random random)
+  void anOutageOfAllReplicasIsReportedAndEndsWhenOneReturns(Random random)
       throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(2));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     var holders = it.extent(0).current();
     holders.forEach(it.cluster::kill);
     var write = it.startWrite(0, 2);
@@ -264,12 +264,12 @@ class DatanodeFailuresTest {
 
     it.cluster.start(holders.getLast());
     it.cluster.await(write);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aFlippedBitIsFoundByTheScrubMendedAndTold(Random random) throws IOException {
-    var it = new Scenario(random);
+  void aFlippedBitIsFoundByTheScrubRepairedAndReported(Random random) throws IOException {
+    var it = new ClusterScenario(random);
     var node = it.holder();
     long pid = it.extent(0).pid();
     it.store(node).flip(pid, 3);
@@ -284,9 +284,9 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aFlippedBitIsFoundByTheFirstReadAndMendedWithoutACommand(Random random) throws IOException {
+  void aFlippedBitIsFoundByAReadAndRepairedAutomatically(Random random) throws IOException {
     var near = new ClusterVolumeChange.Options(3, 1, false, "datanode-1", false);
-    var it = new Scenario(random, Shape.SMALL, 1, near);
+    var it = new ClusterScenario(random, Shape.SMALL, 1, near);
     long pid = it.extent(0).pid();
     it.store("datanode-1").flip(pid, 3);
 
@@ -298,7 +298,7 @@ class DatanodeFailuresTest {
   @SeededTest(seeds = 3, nightly = 100)
   void damageWithoutAnotherReplicaNeedsTheOperatorUntilItIsOverwritten(Random random)
       throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(1));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(1));
     it.store(it.holder()).flip(it.extent(0).pid(), 3);
     it.cluster.call(new AdminRequest.ScrubNode(it.holder(), ScrubAction.START));
     it.cluster.run(seconds(5));
@@ -317,7 +317,7 @@ class DatanodeFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aDatanodeThatReturnsWithAnEmptyDiskIsFilledAgain(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thin(3));
     it.detach();
 
     it.cluster.kill("datanode-1");
@@ -326,26 +326,26 @@ class DatanodeFailuresTest {
 
     it.cluster.runUntil(
         "it is filled", () -> it.store("datanode-1").usedBytes() == 4L * it.extentBytes);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aDiskThatIsPutBackFromABackupIsRecognizedAndBroughtUpToDate(Random random)
       throws IOException {
-    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(3));
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(3));
     var backup = new Datanode.Disk("disk-1", false, it.store("datanode-1"));
     it.cluster.kill("datanode-1");
     it.cluster.replaceDisk("datanode-1", 0);
     it.cluster.start("datanode-1");
     it.fill(2);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
     it.detach();
 
     it.cluster.kill("datanode-1");
     it.cluster.setDisks("datanode-1", List.of(backup));
     it.cluster.start("datanode-1");
 
-    var again = it.cluster.attach("gateway-1", Scenario.VOLUME);
+    var again = it.cluster.attach("gateway-1", ClusterScenario.VOLUME);
     it.assertFilled(again, 2);
     it.cluster.run(seconds(5));
     it.cluster.kill("datanode-2");
@@ -354,8 +354,8 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aMissingReplicaIsNotStruckWhileItsDiskMayHoldTheOnlyCopy(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(2));
+  void aMissingReplicaIsNotEvictedWhileItMayBeTheOnlyCopy(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     it.detach();
     var holders = it.extent(0).current();
     var node = holders.getFirst();
@@ -369,8 +369,8 @@ class DatanodeFailuresTest {
     it.cluster.kill(node);
     it.cluster.setDisks(node, List.of(disk));
     it.cluster.start(node);
-    it.awaitWhole();
+    it.awaitFullyReplicated();
 
-    it.assertFilled(it.cluster.attach("gateway-1", Scenario.VOLUME), 1);
+    it.assertFilled(it.cluster.attach("gateway-1", ClusterScenario.VOLUME), 1);
   }
 }

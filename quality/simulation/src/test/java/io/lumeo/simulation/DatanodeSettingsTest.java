@@ -1,7 +1,7 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.VOLUME;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.VOLUME;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.filled;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,8 +59,8 @@ class DatanodeSettingsTest {
     story.assertFilled(story.cluster.attach("gateway-2", VOLUME), 2);
   }
 
-  private Scenario withAsyncWal(Random random, List<String> async) throws ClusterException {
-    var story = new Scenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3));
+  private ClusterScenario withAsyncWal(Random random, List<String> async) throws ClusterException {
+    var story = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3));
     story.cluster.intercept((from, _, request, service) -> {
       if (request instanceof MasterRequest.Heartbeat beat) {
         var vitals = new DatanodeStats(from.id(), async.contains(from.id()), "", 0, 0, 0, 0);
@@ -78,7 +78,7 @@ class DatanodeSettingsTest {
   }
 
   /// Fills the volume with twos, in both ways in which a client asks for durability.
-  private static void writeAndFlush(Scenario story) throws ClusterException {
+  private static void writeAndFlush(ClusterScenario story) throws ClusterException {
     var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
     story.cluster.await(story.volume.writeThroughUnlessAsync(0, block));
     story.cluster.write(story.volume, story.blockBytes, story.extentBytes - story.blockBytes, 2);

@@ -1,7 +1,7 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -36,13 +36,13 @@ import java.util.stream.IntStream;
 class ErasureCodingTest {
   @SeededTest(seeds = 1, nightly = 20)
   void aSealedSegmentIsCodedWhenItIsOldEnoughAndThenCostsHalf(Random random) throws IOException {
-    var it = new CodedFiles(random, 9, new RedundancyPolicy.ErasureCoding(6, 3, seconds(20), 0));
+    var it = new ErasureCodingFixture(random, 9, new RedundancyPolicy.ErasureCoding(6, 3, seconds(20), 0));
     long id = it.upload(192);
     it.seal();
     it.cluster.run(seconds(19));
     assertThat(it.storedBytes()).isEqualTo(3 * 192);
 
-    it.awaitSettled();
+    it.awaitStable();
     it.cluster.run(seconds(2));
 
     it.assertReadable();
@@ -62,9 +62,9 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void anyThreeOfNineAreReadAroundAtOnceAndRebuiltWithoutACommand(Random random)
+  void anyThreeOfNineAreToleratedAndRebuiltAutomatically(Random random)
       throws IOException {
-    var it = new CodedFiles(random, 12, 6, 3);
+    var it = new ErasureCodingFixture(random, 12, 6, 3);
     long id = it.uploadCoded();
     var victims = holders(it, id);
     Collections.shuffle(victims, random);
@@ -73,7 +73,7 @@ class ErasureCodingTest {
 
     it.assertReadable();
     assertThat(it.verify(id)).extracting(FileDefect::node).hasSameElementsAs(victims.subList(0, 3));
-    it.awaitSettled();
+    it.awaitStable();
     assertThat(it.verify(id)).isEmpty();
 
     // Only what was rebuilt can give the bytes now.
@@ -82,9 +82,9 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void withOneFragmentTooFewFilesSaySoAndAreBackWithTheirDatanode(Random random)
+  void filesWithTooFewFragmentsAreReportedUntilADatanodeReturns(Random random)
       throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
     var nodes = holders(it, id);
     assertThat(it.status().datanodes()).allMatch(ClusterStatus.DatanodeInfo::safeToStop);
@@ -114,14 +114,14 @@ class ErasureCodingTest {
     assertThatThrownBy(() -> it.read(id)).hasMessageContaining("only 2 of the 3+2 fragments");
 
     List.of(0, 1, 4).forEach(number -> it.cluster.start(nodes.get(number)));
-    it.awaitSettled();
+    it.awaitStable();
     it.assertReadable();
     assertThat(it.health(id).state()).isEqualTo(State.HEALTHY);
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void aReplicatedFileWhoseDisksAreAllGoneSaysSoToo(Random random) throws IOException {
-    var it = new CodedFiles(random, 3, 3, 2);
+  void aReplicatedFileWithoutDisksIsReported(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 3, 3, 2);
     long id = it.uploadSealed();
     var replicas = it.segment(id).slot().current();
 
@@ -133,9 +133,9 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void tooFewMachinesAreToldAndTheFileStaysReplicatedUntilThereAreEnough(Random random)
+  void tooFewMachinesAreReportedAndTheFileStaysReplicated(Random random)
       throws IOException {
-    var it = new CodedFiles(random, 4, 3, 2);
+    var it = new ErasureCodingFixture(random, 4, 3, 2);
     long id = it.uploadSealed();
     it.cluster.run(seconds(5));
 
@@ -147,13 +147,13 @@ class ErasureCodingTest {
         .contains("3+2 needs 5 machines with a datanode in service, but the cluster has 4");
 
     it.cluster.start("datanode-5");
-    it.awaitSettled();
+    it.awaitStable();
     assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void damageInEveryFragmentIsReadAroundAndMended(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+  void damageInEveryFragmentIsToleratedAndRepaired(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
     for (int fragment = 0; fragment < 5; fragment++) {
       assertThat(store(it, id, fragment).flip(it.pid(id, fragment), fragment / 2)).isTrue();
@@ -162,26 +162,26 @@ class ErasureCodingTest {
     it.assertReadable();
     it.verify(id); // no read needs the last one
 
-    it.awaitSettled();
+    it.awaitStable();
     it.cluster.run(seconds(2));
     assertThat(it.verify(id)).isEmpty();
     assertThat(it.status().healing().repairedReplicas()).isEqualTo(5);
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void verifyNamesDamagedParityAndAnOperatorCanHaveItMendedNow(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+  void verifyReportsDamagedParityAndAnOperatorCanRepairIt(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
-    var mend = new FileRequest.RepairFragment(it.pid(id, 4));
+    var repair = new FileRequest.RepairFragment(it.pid(id, 4));
     store(it, id, 4).flip(it.pid(id, 4), 1);
 
-    assertThat(it.cluster.call(mend)).isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
-    assertThat(it.cluster.call(mend).computedBytes()).isZero();
+    assertThat(it.cluster.call(repair)).isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
+    assertThat(it.cluster.call(repair).computedBytes()).isZero();
 
     store(it, id, 4).flip(it.pid(id, 4), 1);
     assertThat(it.verify(id))
         .isNotEmpty()
-        .allMatch(flaw -> flaw.damaged() && flaw.node().equals(it.holder(id, 4)));
+        .allMatch(defect -> defect.damaged() && defect.node().equals(it.holder(id, 4)));
     long replicated = it.segment(it.upload(1)).slot().pid();
     assertRefused(
         () -> it.cluster.call(new FileRequest.RepairFragment(replicated)),
@@ -190,18 +190,18 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void wrongBytesUnderAGoodChecksumAreNeverGivenAndAreMended(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+  void silentCorruptionIsNeverReturnedAndIsRepaired(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
 
     store(it, id, 1).write(it.pid(id, 1), 0, MemorySegment.ofArray(new byte[16]));
 
     it.assertReadable();
-    assertThat(it.verify(id)).anyMatch(flaw -> flaw.problem().contains("are inconsistent"));
+    assertThat(it.verify(id)).anyMatch(defect -> defect.problem().contains("are inconsistent"));
 
-    it.mend(it.verify(id));
+    it.repair(it.verify(id));
     it.seal();
-    it.awaitSettled();
+    it.awaitStable();
 
     assertThat(it.verify(id)).isEmpty();
     it.assertReadable();
@@ -209,7 +209,7 @@ class ErasureCodingTest {
 
   @SeededTest(seeds = 1, nightly = 20)
   void aReplicaWithWrongBytesNeverBecomesTheStripe(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.upload(256);
     var slot = it.segment(id).slot();
     var node = slot.current().get(random.nextInt(3)).node();
@@ -223,16 +223,16 @@ class ErasureCodingTest {
         .anyMatch(line -> line.contains("replicas differ"));
     var flaws = it.verify(id);
     assertThat(flaws).extracting(FileDefect::node, FileDefect::silent).containsOnly(tuple(node, true));
-    it.mend(flaws);
+    it.repair(flaws);
     it.seal();
-    it.awaitSettled();
+    it.awaitStable();
     it.assertReadable();
     assertThat(it.verify(id)).isEmpty();
   }
 
   @SeededTest(seeds = 1, nightly = 5)
-  void theStatusTellsOfARuleThatTheZonesAreTooFewFor(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 2, new RedundancyPolicy.ErasureCoding(2, 2, Duration.ZERO, 0));
+  void theStatusReportsTooFewZonesForARule(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 5, 2, new RedundancyPolicy.ErasureCoding(2, 2, Duration.ZERO, 0));
     it.change(rule(2, 2));
     assertThat(it.status().problems()).isEmpty();
 
@@ -248,7 +248,7 @@ class ErasureCodingTest {
 
   @SeededTest(seeds = 2, nightly = 50)
   void fragmentsThatAreMadeWronglyNeverReplaceTheReplicas(Random random) throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.upload(256);
     var spoiled = new ArrayList<Long>();
     it.cluster.intercept((from, _, request, service) -> {
@@ -261,7 +261,7 @@ class ErasureCodingTest {
     });
 
     it.seal();
-    it.awaitSettled();
+    it.awaitStable();
 
     assertThat(it.pid(id, 0)).isGreaterThan(spoiled.getFirst());
     assertThat(it.verify(id)).isEmpty();
@@ -270,7 +270,7 @@ class ErasureCodingTest {
   @SeededTest(seeds = 2, nightly = 50)
   void aDecommissionWaitsForAFreeMachineAndARebalanceKeepsFragmentsApart(Random random)
       throws IOException {
-    var it = new CodedFiles(random, 5, 3, 2);
+    var it = new ErasureCodingFixture(random, 5, 3, 2);
     for (int count = 0; count < 8; count++) {
       it.uploadCoded();
     }
@@ -282,14 +282,14 @@ class ErasureCodingTest {
         .anyMatch(wait -> wait.extents() == 8 && wait.reason().contains("bring another machine back, or add one"));
 
     it.cluster.start("datanode-6");
-    it.awaitSettled();
+    it.awaitStable();
     assertThat(it.cluster.stores("datanode-1").getFirst().usedBytes()).isZero();
 
     it.cluster.start("datanode-7");
     it.cluster.run(seconds(2));
     it.cluster.call(new AdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
-    it.awaitSettled();
+    it.awaitStable();
     assertThat(it.cluster.stores("datanode-7").getFirst().usedBytes()).isPositive();
     it.assertReadable();
   }
@@ -302,11 +302,11 @@ class ErasureCodingTest {
     }
   }
 
-  private static MemoryExtentStore store(CodedFiles it, long id, int fragment) {
+  private static MemoryExtentStore store(ErasureCodingFixture it, long id, int fragment) {
     return it.cluster.stores(it.holder(id, fragment)).getFirst();
   }
 
-  private static List<String> holders(CodedFiles it, long id) {
+  private static List<String> holders(ErasureCodingFixture it, long id) {
     int count = it.stripe(id).fragments().size();
     return new ArrayList<>(
         IntStream.range(0, count).mapToObj(fragment -> it.holder(id, fragment)).toList());

@@ -1,6 +1,6 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
@@ -33,9 +33,9 @@ class ErasureModelTest {
   private static final int DOOMED = 2;
 
   @SeededTest(seeds = 12, nightly = 500)
-  void noFileIsLostOrWrongAndAllAreCodedAndWholeAgain(Random random) throws IOException {
+  void noFileIsLostOrCorruptAndAllEndUpEncodedAndHealthy(Random random) throws IOException {
     var coding = new RedundancyPolicy.ErasureCoding(random.nextInt(2, 5), 2, seconds(2), 0);
-    var it = new CodedFiles(random, coding.data() + 2 + random.nextInt(3), coding);
+    var it = new ErasureCodingFixture(random, coding.data() + 2 + random.nextInt(3), coding);
     for (int round = 0; round < ROUNDS; round++) {
       for (int count = 0; count < FILES; count++) {
         it.uploadSealed();
@@ -53,7 +53,7 @@ class ErasureModelTest {
       for (long id : it.uploaded.keySet()) {
         it.verify(id); // finds the rot that no read has met
       }
-      it.awaitSettled();
+      it.awaitStable();
       for (long id : it.uploaded.keySet()) {
         assertThat(it.verify(id)).isEmpty();
       }
@@ -65,7 +65,7 @@ class ErasureModelTest {
   private static final class Faults {
     final List<String> wrongReads = new ArrayList<>();
 
-    private final CodedFiles it;
+    private final ErasureCodingFixture it;
     private final SimulatedCluster cluster;
     private final Random random;
     private final List<String> datanodes;
@@ -73,7 +73,7 @@ class ErasureModelTest {
     private final TreeSet<String> paused = new TreeSet<>();
     private final TreeSet<Long> purged = new TreeSet<>();
 
-    Faults(CodedFiles it, Random random) {
+    Faults(ErasureCodingFixture it, Random random) {
       this.it = it;
       this.cluster = it.cluster;
       this.random = random;

@@ -23,7 +23,7 @@ import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -48,41 +48,41 @@ class FilesTest {
   private final Random random = new Random(1);
   private final SimulatedCluster cluster =
       new SimulatedCluster(random, new SimulatedCluster.Shape(GEOMETRY, 3, 4, 2, 1, 1 << 16));
-  private final FileClients clients = new FileClients(cluster);
+  private final SimulatedFileClients clients = new SimulatedFileClients(cluster);
 
   /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
   @Test
-  void garbageCollectionTakesNothingThatIsReferredToAndAllElse() throws IOException {
+  void garbageCollectionRemovesExactlyTheUnreferencedData() throws IOException {
     var one = Long.getLong("seed");
     if (one != null) {
-      var trace = new Trace(true);
+      var trace = new SimulationTrace(true);
       try {
-        var _ = new FileHistory(one, trace).run();
+        var _ = new FileSimulation(one, trace).run();
       } finally {
         Files.write(Path.of("target", "files-%d.txt".formatted(one)), trace.lines());
       }
       return;
     }
-    var endings = new ArrayList<FileHistory.Ending>();
-    int count = Integer.getInteger("seeds", Repetitions.of(8, 600));
+    var endings = new ArrayList<FileSimulation.Outcome>();
+    int count = Integer.getInteger("seeds", TestRepetitions.of(8, 600));
     for (long seed = 1; seed <= count; seed++) {
       try {
-        endings.add(new FileHistory(seed, new Trace(false)).run());
+        endings.add(new FileSimulation(seed, new SimulationTrace(false)).run());
       } catch (AssertionError | RuntimeException | ClusterException e) {
-        throw new AssertionError("-Dseed=%d: %s".formatted(seed, History.reason(e)), e);
+        throw new AssertionError("-Dseed=%d: %s".formatted(seed, VolumeSimulation.reason(e)), e);
       }
     }
     // Guards against idle runs.
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::stored).sum())
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::stored).sum())
         .isGreaterThan(10 * count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::read).sum()).isGreaterThan(5 * count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::moved).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::dropped).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::expired).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::coded).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::droppedCoded).sum()).isPositive();
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::storedMixed).sum()).isPositive();
-    assertThat(endings.stream().filter(FileHistory.Ending::destroyed)).hasSizeLessThan(count / 4);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::read).sum()).isGreaterThan(5 * count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::moved).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::dropped).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::expired).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::coded).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::droppedCoded).sum()).isPositive();
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::storedMixed).sum()).isPositive();
+    assertThat(endings.stream().filter(FileSimulation.Outcome::destroyed)).hasSizeLessThan(count / 4);
   }
 
   @Test
@@ -198,7 +198,7 @@ class FilesTest {
   }
 
   @Test
-  void bytesThatDatanodesTakeForSoundAreStillProvedAgainstTheUpload() throws ClusterException {
+  void dataIsVerifiedAgainstTheUploadChecksum() throws ClusterException {
     var bytes = put(ONE, "f", 10);
     var file = head("f");
     var replicas = segmentOf(file.id()).slot().current().stream().map(ReplicaLocation::node).toList();
@@ -263,7 +263,7 @@ class FilesTest {
   }
 
   @Test
-  void aWriterLetsGoOfASegmentThatIsLostUnderIt() throws ClusterException {
+  void aWriterReleasesALostSegment() throws ClusterException {
     put(ONE, "lost", 10);
     var segment = segmentOf(head("lost").id());
     destroyReplicas(segment);

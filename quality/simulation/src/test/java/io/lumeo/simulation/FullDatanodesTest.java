@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.VOLUME;
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.VOLUME;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thick;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,12 +31,12 @@ class FullDatanodesTest {
 
   @SeededTest(seeds = 1, nightly = 10)
   void aFullFileSystemIsNotReportedAsAFailedDisk(Random random) throws ClusterException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var full = it.holder();
     it.store(full).fillFileSystem();
 
     it.fill(2);
-    it.cluster.run(Scenario.seconds(2));
+    it.cluster.run(ClusterScenario.seconds(2));
 
     assertThat(it.status().problems())
         .contains(ClusterProblems.datanodeFileSystemFull("disk-1", full));
@@ -44,8 +44,8 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aChildIsCopiedToDatanodesWithRoom(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(2));
+  void aChildIsCopiedToDatanodesWithFreeSpace(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     var full = snapshotAndFill(it);
     it.cluster.call(new AdminRequest.LimitRepair(1));
 
@@ -60,8 +60,8 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void oneDatanodeWithRoomIsEnoughAndUnflushedWritesGoAlong(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(3));
+  void oneDatanodeWithSpaceSufficesAndUnflushedWritesFollow(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     it.cluster.snapshot(VOLUME, "before");
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
     var full = it.extent(0).current();
@@ -72,13 +72,13 @@ class FullDatanodesTest {
     assertThat(it.extent(0).current()).hasSize(1).doesNotContainAnyElementsOf(full);
     assertThat(it.cluster.read(it.volume, it.blockBytes - 1, 2)).containsExactly(2, 7);
     full.forEach(node -> it.store(node).resetCapacity());
-    it.awaitWhole();
+    it.awaitFullyReplicated();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void nothingMovesIfFewerHaveRoomThanTheVolumeNeeds(Random random) throws IOException {
+  void nothingMovesIfTooFewDatanodesHaveSpace(Random random) throws IOException {
     var it =
-        new Scenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(3, 2, false, null, false));
+        new ClusterScenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(3, 2, false, null, false));
     var full = snapshotAndFill(it);
 
     assertRefused(() -> it.cluster.await(it.startWrite(0, 2)), Code.NO_SPACE, "full");
@@ -89,7 +89,7 @@ class FullDatanodesTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aParentMovesIfItsDatanodesCannotEvenMakeAChild(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(2));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     var full = snapshotAndFill(it);
     it.cluster.intercept((from, to, request, service) -> {
       if (request instanceof DatanodeRequest.PrepareReplicas(var extents) && full.contains(to)) {
@@ -107,7 +107,7 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void thinWritersLeaveTheRoomOfAThickVolumeThatWasNeverOpened(Random random) throws IOException {
+  void thinWritersRespectAnUnopenedThickVolume(Random random) throws IOException {
     var it = overProvisioned(random, 1);
 
     int written = fillThin(it);
@@ -118,7 +118,7 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void theRoomOfThickExtentsIsKeptOnSeveralDisks(Random random) throws IOException {
+  void thickReservationsSpanSeveralDisks(Random random) throws IOException {
     var it = overProvisioned(random, 3);
     var thick = it.cluster.attach("gateway-2", THICK);
     it.cluster.write(thick, 0, it.extentBytes + it.blockBytes, 3);
@@ -130,7 +130,7 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void whatAThickVolumeTrimsStaysReserved(Random random) throws IOException {
+  void trimmedThickSpaceStaysReserved(Random random) throws IOException {
     var it = overProvisioned(random, 1);
     var thick = fillThick(it);
     fillThin(it);
@@ -142,7 +142,7 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void aThinVolumeThatHasNoRoomStillOverwritesAndTrims(Random random) throws IOException {
+  void aThinVolumeWithoutSpaceStillOverwritesAndTrims(Random random) throws IOException {
     var it = overProvisioned(random, 1);
     int written = fillThin(it);
     var thin = it.cluster.attach("gateway-1", "thin");
@@ -157,10 +157,10 @@ class FullDatanodesTest {
 
   /// Three datanodes, a thin volume as large as each of them with all its extents placed, and a
   /// thick volume of which they have heard.
-  private static Scenario overProvisioned(Random random, int disks) throws IOException {
+  private static ClusterScenario overProvisioned(Random random, int disks) throws IOException {
     long diskBytes = DATANODE_EXTENTS / disks * Shape.SMALL.geometry().extentBytes();
     var shape = Shape.SMALL.withNodes(3, 3, 2).withDisks(disks, diskBytes);
-    var it = new Scenario(random, shape, 1, thin(3));
+    var it = new ClusterScenario(random, shape, 1, thin(3));
     it.cluster.await(it.volume.zero(0, it.extentBytes, true));
     it.cluster.create("thin", DATANODE_EXTENTS, thin(3));
     var thin = it.cluster.attach("gateway-1", "thin");
@@ -175,7 +175,7 @@ class FullDatanodesTest {
   }
 
   /// Writes as many blocks of the thin volume as fit, and returns their number.
-  private static int fillThin(Scenario it) throws IOException {
+  private static int fillThin(ClusterScenario it) throws IOException {
     var thin = it.cluster.attach("gateway-1", "thin");
     int written = 0;
     for (long at = 0; at < (long) DATANODE_EXTENTS * it.extentBytes; at += it.blockBytes) {
@@ -190,7 +190,7 @@ class FullDatanodesTest {
     return written;
   }
 
-  private static AttachedVolume fillThick(Scenario it) throws IOException {
+  private static AttachedVolume fillThick(ClusterScenario it) throws IOException {
     var thick = it.cluster.attach("gateway-2", THICK);
     for (int slot = 0; slot < THICK_EXTENTS; slot++) {
       it.cluster.write(thick, (long) slot * it.extentBytes, it.extentBytes, 3);
@@ -200,7 +200,7 @@ class FullDatanodesTest {
     return thick;
   }
 
-  private static List<String> snapshotAndFill(Scenario it) throws IOException {
+  private static List<String> snapshotAndFill(ClusterScenario it) throws IOException {
     it.cluster.snapshot(VOLUME, "before");
     var full = it.extent(0).current();
     full.forEach(node -> it.store(node).fill());

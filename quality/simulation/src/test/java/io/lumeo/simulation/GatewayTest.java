@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.VOLUME;
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.VOLUME;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.filled;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +43,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void readsComeFromTheNearReplicaAndFromAnotherWhenThatIsSlow(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 4, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 4, thin(3));
     var asked = new ArrayList<String>();
     story.cluster.intercept((from, to, request, service) -> {
       if (request instanceof DatanodeRequest.Read) {
@@ -63,7 +63,7 @@ class GatewayTest {
   /// All of them together take far longer than one may.
   @SeededTest(seeds = 1)
   void aDeepQueueOfReadsOnSlowLinksEnds(Random random) throws Exception {
-    var story = new Scenario(random, LARGE_BLOCKS, 1, thin(3));
+    var story = new ClusterScenario(random, LARGE_BLOCKS, 1, thin(3));
     slowLinks(story.cluster, DatanodeRequest.Read.class);
 
     var reads = Stream.generate(() -> story.volume.read(0, story.extentBytes)).limit(400).toList();
@@ -74,10 +74,10 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 1)
-  void aDeepQueueOfWritesOnSlowLinksIsSentOnceAndStrikesNobody(Random random) throws Exception {
-    var story = new Scenario(random, LARGE_BLOCKS, 1, thin(3));
+  void aDeepWriteQueueOnSlowLinksIsSentOnceAndEvictsNoReplica(Random random) throws Exception {
+    var story = new ClusterScenario(random, LARGE_BLOCKS, 1, thin(3));
     long generation = story.extent(0).generation();
-    var carried = slowLinks(story.cluster, DatanodeRequest.Write.class);
+    var transferred = slowLinks(story.cluster, DatanodeRequest.Write.class);
     var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
 
     var writes = Stream.generate(() -> story.volume.write(0, block, false)).limit(400).toList();
@@ -85,7 +85,7 @@ class GatewayTest {
     for (var write : writes) {
       story.cluster.await(write);
     }
-    assertThat(carried).hasValue(3 * writes.size());
+    assertThat(transferred).hasValue(3 * writes.size());
     assertThat(story.extent(0).generation()).isEqualTo(generation);
     story.assertFilled(story.volume, 2);
   }
@@ -93,7 +93,7 @@ class GatewayTest {
   /// Two of its replicas share their datanodes with the queue, and the third has nothing to do.
   @SeededTest(seeds = 1)
   void anExtentDoesNotWaitBehindTheQueueOfAnother(Random random) throws Exception {
-    var story = new Scenario(random, LARGE_BLOCKS.withNodes(3, 4, 1), 2, thin(3));
+    var story = new ClusterScenario(random, LARGE_BLOCKS.withNodes(3, 4, 1), 2, thin(3));
     assertThat(Set.copyOf(story.extent(0).current()))
         .isNotEqualTo(Set.copyOf(story.extent(1).current()));
     slowLinks(story.cluster, DatanodeRequest.Write.class);
@@ -109,13 +109,13 @@ class GatewayTest {
 
   /// Limits the link to each datanode to 20 such requests per second, and counts them.
   private static AtomicInteger slowLinks(SimulatedCluster cluster, Class<?> kind) {
-    var carried = new AtomicInteger();
+    var transferred = new AtomicInteger();
     var links = new HashMap<String, CompletableFuture<Ack>>();
     cluster.intercept((from, to, request, service) -> {
       if (!kind.isInstance(request)) {
         return service.handle(from, request);
       }
-      carried.incrementAndGet();
+      transferred.incrementAndGet();
       var sent = new CompletableFuture<Ack>();
       var before = links.put(to, sent);
       Runnable send =
@@ -124,12 +124,12 @@ class GatewayTest {
           (before == null ? CompletableFuture.completedFuture(Ack.OK) : before).thenRun(send);
       return sent.thenCompose(_ -> service.handle(from, request));
     });
-    return carried;
+    return transferred;
   }
 
   @SeededTest(seeds = 3)
-  void aDeadReplicaIsStruckAtOnceAndASilentOneAfterTwoSeconds(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+  void aDeadReplicaIsEvictedImmediatelyAndASilentOneAfterTwoSeconds(Random random) throws Exception {
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
 
     story.cluster.kill("datanode-1");
     assertThat(timeOf(story, story.startWrite(0, 2))).isLessThan(seconds(0.3));
@@ -141,8 +141,8 @@ class GatewayTest {
 
   @ParameterizedTest
   @CsvSource({"0.15, 1", "0.3, 1", "0.3, 4", "0.7, 1", "1.4, 1"})
-  void aReplicaThatMakesEveryWriteSlowIsStruckToo(double delay, int extents) throws Exception {
-    var story = new Scenario(new Random(1), THREE_DATANODES, extents, thin(3));
+  void aReplicaThatSlowsEveryWriteIsEvicted(double delay, int extents) throws Exception {
+    var story = new ClusterScenario(new Random(1), THREE_DATANODES, extents, thin(3));
     delayWrites(story.cluster, to -> to.equals("datanode-2") ? delay : 0);
     long generation = story.extent(0).generation();
 
@@ -155,8 +155,8 @@ class GatewayTest {
 
   @ParameterizedTest
   @CsvSource({"0.05, 0", "0.4, 0.2", "0.4, 0.4"})
-  void oneThatIsALittleSlowOrNotAloneStays(double delay, double ofOthers) throws Exception {
-    var story = new Scenario(new Random(1), THREE_DATANODES, 1, thin(3));
+  void slightOrSharedSlownessEvictsNoReplica(double delay, double ofOthers) throws Exception {
+    var story = new ClusterScenario(new Random(1), THREE_DATANODES, 1, thin(3));
     delayWrites(story.cluster, to -> to.equals("datanode-2") ? delay : ofOthers);
     long generation = story.extent(0).generation();
 
@@ -169,7 +169,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 1)
   void theSlowerOfTheLastTwoReplicasStays(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(2));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(2));
     var slow = story.holder();
     delayWrites(story.cluster, to -> to.equals(slow) ? 0.3 : 0);
     long generation = story.extent(0).generation();
@@ -182,8 +182,8 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void onePauseUnderManyWritesStrikesNobody(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 4, thin(3));
+  void onePauseEvictsNoReplica(Random random) throws Exception {
+    var story = new ClusterScenario(random, THREE_DATANODES, 4, thin(3));
     var before = story.allExtents().stream().map(ExtentMetadata::generation).toList();
     delayWrites(story.cluster, to -> to.equals("datanode-2") ? 0.9 : 0);
 
@@ -210,9 +210,9 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void aDatanodeThatRestartsGetsTheUnflushedWritesAgainAndIsNotStruck(Random random)
+  void aRestartedDatanodeGetsAReplayAndIsNotEvicted(Random random)
       throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     story.cluster.write(story.volume, 0, story.extentBytes, 2);
 
     story.cluster.restart("datanode-1");
@@ -225,8 +225,8 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void aGatewayThatReachesNoDatanodeHasNoneStruck(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+  void anIsolatedGatewayEvictsNoReplica(Random random) throws Exception {
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     story.cluster.partition(List.of("gateway-1"), story.cluster.names(PeerIdentity.Role.DATANODE));
 
     var write = story.startWrite(0, 2);
@@ -238,8 +238,8 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void aWriteThatNoReplicaHasRoomForFailsAloneAndNoneIsStruck(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+  void aWriteWithoutSpaceFailsAloneAndEvictsNoReplica(Random random) throws Exception {
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
     cluster.await(story.volume.trim(0, story.blockBytes));
     cluster.await(story.volume.flush());
@@ -255,7 +255,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void writesWaitWhenTooManyAreUnflushed(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
     var diskIsBack = new CompletableFuture<Ack>();
     cluster.intercept((from, _, request, service) ->
@@ -274,7 +274,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void aDatanodeThatAsksForItSlowsWritersDown(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     story.cluster.intercept((from, _, request, service) ->
         service
             .handle(from, request)
@@ -293,7 +293,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void idleExtentsAreClosedButForTheLast(Random random) throws Exception {
-    var story = new Scenario(random);
+    var story = new ClusterScenario(random);
 
     story.cluster.run(seconds(7));
 
@@ -302,7 +302,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void aVolumeGrowsWhileItIsAttached(Random random) throws Exception {
-    var story = new Scenario(random);
+    var story = new ClusterScenario(random);
     long before = story.volume.sizeBytes();
 
     story.cluster.submit(new ClusterVolumeChange.Grow(VOLUME, 2 * before));
@@ -314,7 +314,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void aNewNameAndTheUuidMeanTheVolumeThatIsAttached(Random random) throws Exception {
-    var story = new Scenario(random);
+    var story = new ClusterScenario(random);
 
     story.cluster.submit(new ClusterVolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
 
@@ -324,9 +324,9 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void aLeaseThatRanOutIsResumedWithItsUnflushedWritesIfNobodyCameBetween(Random random)
+  void anExpiredLeaseResumesWithUnflushedWritesIfUncontested(Random random)
       throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
     cluster.write(story.volume, 0, story.extentBytes, 2);
     cluster.pause("gateway-1");
@@ -342,7 +342,7 @@ class GatewayTest {
   /// The fence of a migration.
   @SeededTest(seeds = 1)
   void afterARollbackToThePresentALeaseThatRanOutIsNotResumed(Random random) throws Exception {
-    var story = new Scenario(random);
+    var story = new ClusterScenario(random);
     var cluster = story.cluster;
     cluster.pause("gateway-1");
     var late = story.startWrite(0, 2);
@@ -364,7 +364,7 @@ class GatewayTest {
   @SeededTest(seeds = 3)
   void afterATakeoverTheOldGatewayFailsItsClientsEvenIfTheNewOneHasLeft(Random random)
       throws Exception {
-    var story = new Scenario(random);
+    var story = new ClusterScenario(random);
     var cluster = story.cluster;
     cluster.pause("gateway-1");
     var late = story.startWrite(0, 2);
@@ -379,7 +379,7 @@ class GatewayTest {
 
   @SeededTest(seeds = 3)
   void aGatewayThatStopsFlushesAndLetsTheNextTakeOverAtOnce(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
     cluster.write(story.volume, 0, story.extentBytes, 2);
 
@@ -391,7 +391,7 @@ class GatewayTest {
     story.assertFilled(next.resultNow(), 2);
   }
 
-  private static Duration timeOf(Scenario story, CompletableFuture<?> request)
+  private static Duration timeOf(ClusterScenario story, CompletableFuture<?> request)
       throws ClusterException {
     var time = story.cluster.runUntil("the request is answered", request::isDone);
     story.cluster.await(request);

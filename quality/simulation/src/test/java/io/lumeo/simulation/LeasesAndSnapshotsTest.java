@@ -1,7 +1,7 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,11 +25,11 @@ import java.util.concurrent.CompletableFuture;
 class LeasesAndSnapshotsTest {
   @SeededTest(seeds = 3, nightly = 100)
   void theLeaseOfADeadGatewayIsWaitedOutAndThenTakenOver(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.write(it.volume, 0, 4 * it.extentBytes, 2);
     it.cluster.kill("gateway-1");
 
-    var successor = it.cluster.gateway("gateway-2").attachAsync(Scenario.VOLUME);
+    var successor = it.cluster.gateway("gateway-2").attachAsync(ClusterScenario.VOLUME);
 
     assertThat(it.cluster.runUntil("it is attached", successor::isDone))
         .isBetween(seconds(3), seconds(5.5));
@@ -38,7 +38,7 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aNewLeaderWaitsTheFullTime(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.kill("gateway-1");
     it.cluster.run(seconds(2));
 
@@ -51,10 +51,10 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aSnapshotWaitsForASilentGatewayToLoseItsLease(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.pause("gateway-1");
 
-    it.cluster.snapshot(Scenario.VOLUME, "snapshot");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot");
 
     assertThat(it.cluster.state().leases()).isEmpty();
     it.assertFilled(it.cluster.attach("gateway-2", "snapshot"), 1);
@@ -62,13 +62,13 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aGatewayThatRenewsButNeverAnswersLosesItsLeaseToo(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.intercept((from, _, request, service) ->
         request instanceof GatewayRequest<?>
             ? new CompletableFuture<Ack>()
             : service.handle(from, request));
 
-    it.cluster.snapshot(Scenario.VOLUME, "snapshot");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot");
 
     // It may have resumed under a new lease, since the volume was uncontested.
     assertThat(it.cluster.state().leases())
@@ -77,11 +77,11 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aSnapshotHasWhatWasWrittenBeforeItAndTakesMilliseconds(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.write(it.volume, 0, 4 * it.extentBytes, 2);
     long begin = it.cluster.clock.nanos();
 
-    it.cluster.snapshot(Scenario.VOLUME, "snapshot");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot");
 
     assertThat(Duration.ofNanos(it.cluster.clock.nanos() - begin)).isLessThan(seconds(0.25));
     it.fill(3);
@@ -91,11 +91,11 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void anExtentThatALateRequestOpenedDoesNotBlockSnapshots(Random random) throws IOException {
-    var it = new Scenario(random);
-    it.cluster.snapshot(Scenario.VOLUME, "first");
+    var it = new ClusterScenario(random);
+    it.cluster.snapshot(ClusterScenario.VOLUME, "first");
     it.cluster.call(new MasterRequest.OpenSlot(it.volume.lease(), 0, 0, List.of()));
 
-    it.cluster.snapshot(Scenario.VOLUME, "second");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "second");
 
     it.fill(2);
     it.assertFilled(it.cluster.attach("gateway-2", "second"), 1);
@@ -103,18 +103,18 @@ class LeasesAndSnapshotsTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aVolumeWhoseDatanodesAreGoneHasNoSnapshotButCanBeDeleted(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 1, thin(1));
+    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(1));
     var node = it.holder();
     it.cluster.kill(node);
     it.cluster.kill("gateway-1");
 
     assertRefused(
-        () -> it.cluster.snapshot(Scenario.VOLUME, "snapshot"), Code.BUSY, "start " + node);
+        () -> it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot"), Code.BUSY, "start " + node);
     assertThat(it.status().problems())
         .map(Problem::message)
         .anyMatch(line -> line.contains("cannot be recovered"));
 
-    it.cluster.submit(new ClusterVolumeChange.Delete(Scenario.VOLUME));
+    it.cluster.submit(new ClusterVolumeChange.Delete(ClusterScenario.VOLUME));
     it.cluster.call(new AdminRequest.RemoveNode(node));
     it.cluster.run(seconds(1));
     assertThat(it.status().problems())
@@ -123,9 +123,9 @@ class LeasesAndSnapshotsTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aVolumeIsDeletedOnlyWhenNobodyUsesItAndItsSpaceComesBack(Random random) throws IOException {
-    var it = new Scenario(random);
-    var delete = new ClusterVolumeChange.Delete(Scenario.VOLUME);
+  void onlyAnUnusedVolumeIsDeletedAndItsSpaceIsReclaimed(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    var delete = new ClusterVolumeChange.Delete(ClusterScenario.VOLUME);
     assertRefused(() -> it.cluster.submit(delete), Code.REFUSED, "in use at gateway gateway-1");
 
     it.cluster.kill("gateway-1");

@@ -22,7 +22,7 @@ class LinearizableReadsTest {
 
   @SeededTest(seeds = 6, nightly = 500)
   void noMasterGivesAnOlderVersionThanWasKnownWhenItWasAsked(Random random) {
-    assertThat(new ReadHistory(random).run()).as("answers").isPositive();
+    assertThat(new LinearizableReadSimulation(random).run()).as("answers").isPositive();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -91,7 +91,7 @@ class LinearizableReadsTest {
 
   /// Leaders of other builds compare them.
   @SeededTest(seeds = 1)
-  void theWordsOfAFollowerNeverChange(Random random) throws IOException {
+  void aFollowersReplyTextNeverChanges(Random random) throws IOException {
     var cluster = masters(random, 3);
     var follower = followers(cluster).getFirst();
 

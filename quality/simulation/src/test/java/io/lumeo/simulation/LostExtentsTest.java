@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.VOLUME;
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.VOLUME;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -93,7 +93,7 @@ class LostExtentsTest {
     assertThat(it.cluster.read(volume, it.extentBytes - 1, 2)).containsExactly(0, 1);
     it.cluster.write(volume, 0, 1, 4);
     it.cluster.snapshot(VOLUME, "s");
-    it.awaitWhole();
+    it.awaitFullyReplicated();
     it.cluster.run(seconds(1));
     assertThat(it.status().problems()).isEmpty();
   }
@@ -120,19 +120,19 @@ class LostExtentsTest {
     it.assertFilled(it.cluster.attach("gateway-2", VOLUME), 1);
   }
 
-  private static Scenario scenario(Random random) throws IOException {
-    var it = new Scenario(random, Shape.SMALL, 2, thin(1));
+  private static ClusterScenario scenario(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL, 2, thin(1));
     assertThat(it.extent(1).current()).doesNotContain(it.holder());
     return it;
   }
 
-  private static AdminRequest.Salvage salvage(Scenario it, boolean discard) throws IOException {
+  private static AdminRequest.Salvage salvage(ClusterScenario it, boolean discard) throws IOException {
     var lost = it.cluster.call(new AdminRequest.ListUnreadableExtents(VOLUME)).extents();
     assertThat(lost).singleElement().matches(extent -> extent.slot().index() == 0);
     return new AdminRequest.Salvage(VOLUME, List.of(lost.getFirst().slot().pid()), discard);
   }
 
-  private static void assertFailsAlone(Scenario it, AttachedVolume volume) throws IOException {
+  private static void assertFailsAlone(ClusterScenario it, AttachedVolume volume) throws IOException {
     long start = it.cluster.clock.nanos();
     assertRefused(() -> it.cluster.read(volume, 0, 1), Code.DAMAGED, "all of them are lost");
     assertRefused(() -> it.cluster.write(volume, 0, 1, 3), Code.DAMAGED, "explain-salvage");

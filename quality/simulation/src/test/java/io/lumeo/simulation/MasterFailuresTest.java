@@ -1,7 +1,7 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,10 +25,10 @@ import java.util.TreeMap;
 /// Tests master crashes and partitions, in simulated time.
 class MasterFailuresTest {
   @SeededTest(seeds = 5, nightly = 100)
-  void whenTheLeaderDiesAWriteThatNeedsADecisionGoesOnWithinTwoSeconds(Random random)
+  void aWriteResumesWithinTwoSecondsOfALeaderCrash(Random random)
       throws IOException {
-    var it = new Scenario(random);
-    it.cluster.snapshot(Scenario.VOLUME, "before");
+    var it = new ClusterScenario(random);
+    it.cluster.snapshot(ClusterScenario.VOLUME, "before");
 
     it.cluster.kill(it.cluster.leader());
     var write = it.startWrite(0, 2);
@@ -39,9 +39,9 @@ class MasterFailuresTest {
 
   /// As when its machine loses power: no connection is closed.
   @SeededTest(seeds = 5, nightly = 100)
-  void soItDoesWhenTheLeaderFallsSilent(Random random) throws IOException {
-    var it = new Scenario(random);
-    it.cluster.snapshot(Scenario.VOLUME, "before");
+  void aWriteResumesWithinTwoSecondsOfALeaderHang(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    it.cluster.snapshot(ClusterScenario.VOLUME, "before");
 
     it.cluster.isolate(it.cluster.leader());
     var write = it.startWrite(0, 2);
@@ -52,7 +52,7 @@ class MasterFailuresTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aMasterComesBackAsAFollower(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var old = it.cluster.leader();
     it.cluster.kill(old);
     it.cluster.create("meanwhile", 1, thin(3));
@@ -60,7 +60,7 @@ class MasterFailuresTest {
     it.cluster.start(old);
     it.cluster.run(seconds(3));
 
-    var status = it.ask(old, new AdminRequest.GetStatus(true));
+    var status = it.callMaster(old, new AdminRequest.GetStatus(true));
     assertThat(status.masters().leader()).isEqualTo(it.cluster.leader()).isNotEqualTo(old);
     assertThat(it.cluster.state(old).volume("meanwhile")).isPresent();
     assertThat(it.cluster.names(PeerIdentity.Role.MASTER))
@@ -70,22 +70,22 @@ class MasterFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void withoutAMajorityMetadataIsMarkedAndNothingIsDecidedButVolumesGoOn(Random random)
+  void withoutAQuorumMetadataIsStaleAndReadOnlyButIoContinues(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var left = it.cluster.leader();
     var dead = it.followers();
     dead.forEach(it.cluster::kill);
     long decision = it.cluster.state().lastCommandIndex();
 
-    var listed = it.ask(left, new AdminRequest.ListVolumes(null, 10, true));
+    var listed = it.callMaster(left, new AdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
-    assertThat(listed.volumes()).extracting(VolumeInfo::name).containsExactly(Scenario.VOLUME);
+    assertThat(listed.volumes()).extracting(VolumeInfo::name).containsExactly(ClusterScenario.VOLUME);
     assertRefused(
-        () -> it.ask(left, new AdminRequest.ListVolumes(null, 10, false)),
+        () -> it.callMaster(left, new AdminRequest.ListVolumes(null, 10, false)),
         Code.NOT_LEADER,
         "master");
-    assertThat(it.ask(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
+    assertThat(it.callMaster(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
         .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));
@@ -94,7 +94,7 @@ class MasterFailuresTest {
 
     dead.forEach(it.cluster::start);
     long back = it.cluster.clock.nanos();
-    it.cluster.snapshot(Scenario.VOLUME, "after");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "after");
     it.fill(3);
 
     assertThat(Duration.ofNanos(it.cluster.clock.nanos() - back)).isLessThan(seconds(10));
@@ -105,7 +105,7 @@ class MasterFailuresTest {
   @SeededTest(seeds = 1, nightly = 100)
   void withoutAMajorityFilesAreListedAsPossiblyOldButNoKeyIsGivenOut(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var empty = new FileChange.UploadContent(0, 0, null, "etag");
     var put = new FileChange.Put("a", empty, new TreeMap<>(), FilePrecondition.NONE);
     var file = it.cluster.call(new FileRequest.ApplyChange(1, put));
@@ -114,44 +114,44 @@ class MasterFailuresTest {
     var left = it.cluster.leader();
     it.followers().forEach(it.cluster::kill);
 
-    var page = it.ask(left, new FileRequest.ListFiles(query, true));
+    var page = it.callMaster(left, new FileRequest.ListFiles(query, true));
 
     assertThat(page.stale()).isTrue();
     assertThat(page.files()).containsExactly(file.version());
-    assertThat(it.ask(left, new FileRequest.GetVersion(file.id(), true)))
+    assertThat(it.callMaster(left, new FileRequest.GetVersion(file.id(), true)))
         .isEqualTo(new FileRequest.VersionReply(file.version(), true));
     for (var request :
         List.<FileRequest<?>>of(
             new FileRequest.ListFiles(query, false),
             new FileRequest.GetVersion(file.id(), false),
             new FileRequest.GetProperty("s3/key/A"))) {
-      assertRefused(() -> it.ask(left, request), Code.NOT_LEADER, "master");
+      assertRefused(() -> it.callMaster(left, request), Code.NOT_LEADER, "master");
     }
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void inAPartitionTheLargerSideServesAndTheSmallerFollowsAfterwards(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var alone = it.cluster.leader();
     it.cluster.partition(List.of(alone), it.followers());
 
     it.cluster.create("meanwhile", 1, thin(3));
-    it.cluster.snapshot(Scenario.VOLUME, "snapshot");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot");
     it.fill(2);
 
-    var listed = it.ask(alone, new AdminRequest.ListVolumes(null, 10, true));
+    var listed = it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
     assertThat(listed.volumes()).hasSize(1);
 
     it.cluster.network.heal();
     it.cluster.run(seconds(3));
-    assertThat(it.ask(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes()).hasSize(3);
+    assertThat(it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes()).hasSize(3);
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aNewLeaderFinishesTheRepairThatTheOldOneBegan(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.detach();
     it.cluster.call(new AdminRequest.LimitRepair(2L * it.blockBytes));
     var node = it.holder();
@@ -161,14 +161,14 @@ class MasterFailuresTest {
     assertThat(it.status().healing().copies()).isNotEmpty();
 
     it.cluster.kill(it.cluster.leader());
-    it.awaitWhole();
+    it.awaitFullyReplicated();
 
-    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 1);
+    it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 1);
   }
 
   @SeededTest(seeds = 1)
   void theHeartbeatOfAGatewayWithoutLeasesNeedsNoConsensus(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var leader = it.cluster.leader();
     it.followers().forEach(it.cluster::kill);
     var status = new MasterRequest.GatewayStatus("gateway-2", "gateway-2", "host-2", 1, "");

@@ -1,7 +1,7 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.assertRefused;
-import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,9 +27,9 @@ import java.util.concurrent.CompletableFuture;
 class MasterRollbackTest {
   @SeededTest(seeds = 3, nightly = 100)
   void aRollbackIsDetectedAfterTheLogAndTheTermHaveGrownPastIt(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var cluster = it.cluster;
-    cluster.snapshot(Scenario.VOLUME, "ones");
+    cluster.snapshot(ClusterScenario.VOLUME, "ones");
     cluster.kill("datanode-4");
     int entries = cluster.log.size();
     it.fill(2);
@@ -52,23 +52,23 @@ class MasterRollbackTest {
     var deletions = it.watch(DatanodeRequest.DeleteReplicas.class);
     witnesses.forEach(cluster::start);
     cluster.run(seconds(30));
-    assertRefused(() -> cluster.attach("gateway-2", Scenario.VOLUME), Code.FAILED, "rolled back");
+    assertRefused(() -> cluster.attach("gateway-2", ClusterScenario.VOLUME), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.call(new FileRequest.Head("file")), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.backUp("old", false), Code.FAILED, "rolled back");
     assertThat(deletions).isEmpty();
 
     cluster.restore(cluster.export());
     cluster.runUntil("the masters are restored", () -> cluster.state().isRestored());
-    it.assertFilled(cluster.attach("gateway-2", Scenario.VOLUME), 2);
+    it.assertFilled(cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aLostChangeOfMetadataAloneIsDetectedAndRemembered(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.detach();
     it.cluster.run(seconds(20));
     int entries = it.cluster.log.size();
-    it.cluster.snapshot(Scenario.VOLUME, "lost");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "lost");
     it.cluster.run(seconds(2));
 
     it.cluster.rollBackMasters(entries);
@@ -82,7 +82,7 @@ class MasterRollbackTest {
   @SeededTest(seeds = 3, nightly = 100)
   void aWitnessThatWasGivenUpHaltsTheClusterBeforeItsReplicasAreDeleted(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var cluster = it.cluster;
     cluster.kill("datanode-4");
     int entries = cluster.log.size();
@@ -110,7 +110,7 @@ class MasterRollbackTest {
   /// gone on without them. Its heartbeat arrives before the periodic comparison ends.
   @SeededTest(seeds = 3, nightly = 100)
   void anEarlierComparisonDoesNotPermitDeletingNewReplicas(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var cluster = it.cluster;
     it.detach();
     cluster.run(seconds(5));
@@ -150,7 +150,7 @@ class MasterRollbackTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void aFollowerTakesOverWithoutWaitingForTheDatanodes(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     it.cluster.run(seconds(3));
 
     List.of("datanode-1", "datanode-2", it.cluster.leader()).forEach(it.cluster::kill);

@@ -1,6 +1,6 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.ClusterScenario.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class MixedMastersTest {
   @Test
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
-    var it = new Scenario(new Random(1));
+    var it = new ClusterScenario(new Random(1));
     var rule =
         new DirectoryRule("", Duration.ofHours(1), Duration.ofHours(1), new RedundancyPolicy(3, null));
     var newer = new FileRequest.ApplyChange(1, new FileChange.SetRule(rule));
@@ -28,11 +28,11 @@ class MixedMastersTest {
         () -> it.cluster.call(newer),
         Code.REFUSED,
         "still runs protocol " + ProtocolVersion.CURRENT);
-    it.cluster.snapshot(Scenario.VOLUME, "mixed");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "mixed");
     it.fill(2);
     it.assertFilled(it.volume, 2);
 
-    it.cluster.oldestMaster = () -> NextVersion.NUMBER;
+    it.cluster.oldestMaster = () -> NextProtocolVersion.NUMBER;
     it.cluster.call(newer);
     assertThat(it.cluster.state().files().rules()).contains(rule);
   }

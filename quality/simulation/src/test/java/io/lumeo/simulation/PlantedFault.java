@@ -1,6 +1,6 @@
 package io.lumeo.simulation;
 
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
     }
 
     Path file() {
-      return Repository.root()
+      return RepositoryPaths.root()
           .resolve("cluster/" + type.substring(0, type.indexOf('/')) + "/src/main/java")
           .resolve(className().replace('.', '/') + ".java");
     }
@@ -62,10 +62,10 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
   /// The class whose histories are to find it.
   Class<?> history() {
     return switch (rule) {
-      case "linearizable reads" -> ReadHistory.class;
-      case "restore" -> RestoreHistory.class;
-      case "garbage of files", "coding", "upgrade" -> FileHistory.class;
-      default -> History.class;
+      case "linearizable reads" -> LinearizableReadSimulation.class;
+      case "restore" -> RestoreSimulation.class;
+      case "garbage of files", "coding", "upgrade" -> FileSimulation.class;
+      default -> VolumeSimulation.class;
     };
   }
 

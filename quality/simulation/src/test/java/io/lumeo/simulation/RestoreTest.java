@@ -24,13 +24,13 @@ class RestoreTest {
   private static final AdminRequest.Restore REPORT = new AdminRequest.Restore(List.of());
 
   @SeededTest(seeds = 40, nightly = 2000)
-  void whatTheDatanodesKnowBetterIsFoundKeptAndTold(Random random) throws IOException {
-    RestoreHistory.run(random.nextLong());
+  void newerDataOnDatanodesIsKeptAndReported(Random random) throws IOException {
+    RestoreSimulation.run(random.nextLong());
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void nothingIsServedUntilEveryDatanodeAndDiskIsHeardOrLeftOut(Random random) throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var backup = it.cluster.backUp("b", false);
     it.fill(2);
     it.cluster.kill("datanode-1");
@@ -38,21 +38,21 @@ class RestoreTest {
     it.cluster.restart("datanode-2");
 
     it.cluster.restore(backup);
-    it.cluster.run(Scenario.seconds(30));
+    it.cluster.run(ClusterScenario.seconds(30));
 
-    Scenario.assertRefused(it::status, Code.BUSY, "being restored");
+    ClusterScenario.assertRefused(it::status, Code.BUSY, "being restored");
     assertThat(it.cluster.call(REPORT).waitReasons())
         .satisfiesExactly(
             first -> assertThat(first).startsWith("datanode datanode-1 has not reported"),
             second -> assertThat(second).startsWith("disk disk-1 of datanode datanode-2"));
     finishWithout(it, "datanode-1", "datanode-2");
-    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
+    it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
     assertThat(it.cluster.call(REPORT).reportedDatanodes()).doesNotContain("datanode-1");
   }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aDatanodeThatHasMissedTheRestoreIsKeptOutWithItsData(Random random) throws IOException {
-    var it = new Scenario(random, SimulatedCluster.Shape.SMALL, 1, SimulatedCluster.thin(1));
+    var it = new ClusterScenario(random, SimulatedCluster.Shape.SMALL, 1, SimulatedCluster.thin(1));
     var backup = it.cluster.backUp("b", false);
     var late = it.holder();
     long pid = it.extent(0).pid();
@@ -61,10 +61,10 @@ class RestoreTest {
     finishWithout(it, late);
 
     it.cluster.start(late);
-    it.cluster.run(Scenario.seconds(30));
+    it.cluster.run(ClusterScenario.seconds(30));
 
     var report = it.cluster.call(REPORT);
-    assertThat(report.volumes()).containsExactly(new RestoreReport.ChangedVolume(Scenario.VOLUME, 0, 1));
+    assertThat(report.volumes()).containsExactly(new RestoreReport.ChangedVolume(ClusterScenario.VOLUME, 0, 1));
     assertThat(report.staleDatanodes()).containsExactly(late);
     assertThat(it.status().problems())
         .map(Problem::message)
@@ -74,13 +74,13 @@ class RestoreTest {
 
     it.cluster.restore(backup);
     finishWithout(it);
-    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 1);
+    it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 1);
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aLatecomerJoinsOnceItsReplicasAreDiscardedAndANewDatanodeAtOnce(Random random)
+  void aStaleDatanodeJoinsAfterADiscardAndANewOneImmediately(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var backup = it.cluster.backUp("b", false);
     var late = it.holder();
     it.cluster.kill(late);
@@ -89,7 +89,7 @@ class RestoreTest {
     it.cluster.start(late);
     it.cluster.start("datanode-5");
     it.cluster.runUntil("the new one is up", () -> it.isUp("datanode-5"));
-    it.cluster.run(Scenario.seconds(2));
+    it.cluster.run(ClusterScenario.seconds(2));
 
     it.cluster.call(new AdminRequest.Discard(late));
 
@@ -99,26 +99,26 @@ class RestoreTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void whatWasWrittenAfterARollbackIsNotMixedIntoTheVolume(Random random) throws IOException {
-    var it = new Scenario(random);
-    it.cluster.snapshot(Scenario.VOLUME, "ones");
+  void writesAfterARollbackAreNotMixedIntoTheVolume(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    it.cluster.snapshot(ClusterScenario.VOLUME, "ones");
     it.fill(2);
     it.detach();
-    it.cluster.snapshot(Scenario.VOLUME, "twos");
+    it.cluster.snapshot(ClusterScenario.VOLUME, "twos");
     var backup = it.cluster.backUp("b", false);
-    it.cluster.submit(new ClusterVolumeChange.Rollback(Scenario.VOLUME, "ones"));
+    it.cluster.submit(new ClusterVolumeChange.Rollback(ClusterScenario.VOLUME, "ones"));
     it.cluster.await(
         it.cluster
-            .attach("gateway-1", Scenario.VOLUME)
+            .attach("gateway-1", ClusterScenario.VOLUME)
             .write(0, MemorySegment.ofArray(new byte[] {3}), true));
 
     it.cluster.restore(backup);
     finishWithout(it);
 
-    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
+    it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
     var found = it.cluster.call(REPORT).orphans().getFirst();
     assertThat(found.kind()).isEqualTo(RestoreReport.OrphanCause.ROLLED_BACK);
-    assertThat(found.volume()).isEqualTo(Scenario.VOLUME);
+    assertThat(found.volume()).isEqualTo(ClusterScenario.VOLUME);
     it.cluster.call(new AdminRequest.Adopt(found.id(), "later", "later", "ones"));
     var later = it.cluster.attach("gateway-2", "later");
     assertThat(it.cluster.read(later, 0, 2)).containsExactly(3, 1);
@@ -128,34 +128,34 @@ class RestoreTest {
   @SeededTest(seeds = 3, nightly = 100)
   void aDataBackupKeepsItsExtentsAsTheyWereUntilItsTakerFallsSilent(Random random)
       throws IOException {
-    var it = new Scenario(random);
+    var it = new ClusterScenario(random);
     var _ = it.cluster.backUp("b", true);
     var frozen = it.extent(0);
     var store = it.store(it.holder());
 
     it.fill(2);
     it.cluster.restart(it.cluster.leader());
-    it.cluster.run(Scenario.seconds(60));
+    it.cluster.run(ClusterScenario.seconds(60));
 
     assertThat(it.extent(0).pid()).isNotEqualTo(frozen.pid());
     assertThat(store.durableByte(frozen.pid(), 0)).hasValue(1);
-    Scenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
+    ClusterScenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
-    Scenario.assertRefused(
+    ClusterScenario.assertRefused(
         () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "given");
   }
 
   @SeededTest(seeds = 6, nightly = 200)
   void filesThatWereCodedSinceAreReadFromTheirFragments(Random random) throws IOException {
-    var it = new CodedFiles(random, 6, 3, 2);
-    long id = it.upload(FileSpan.maxBytes(CodedFiles.GEOMETRY));
+    var it = new ErasureCodingFixture(random, 6, 3, 2);
+    long id = it.upload(FileSpan.maxBytes(ErasureCodingFixture.GEOMETRY));
     if (random.nextBoolean()) {
       it.seal();
       it.cluster.run(Duration.ofMillis(random.nextInt(1500)));
     }
     var backup = it.cluster.backUp("b", false);
     it.seal();
-    it.awaitSettled();
+    it.awaitStable();
     var destroyed = it.holder(id, random.nextInt(5));
     it.destroy(destroyed);
 
@@ -165,12 +165,12 @@ class RestoreTest {
 
     assertThat(it.cluster.call(REPORT).missingFiles()).isEmpty();
     it.assertReadable();
-    it.awaitSettled();
+    it.awaitStable();
   }
 
   @SeededTest(seeds = 1, nightly = 20)
   void aFileWhoseBytesAreGoneIsNamed(Random random) throws IOException {
-    var it = new CodedFiles(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
+    var it = new ErasureCodingFixture(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long id = it.uploadSealed();
     var backup = it.cluster.backUp("b", false);
     it.change(new FileChange.Purge(id));
@@ -183,12 +183,12 @@ class RestoreTest {
         .singleElement()
         .asString()
         .startsWith("file-");
-    Scenario.assertRefused(() -> it.read(id), Code.FAILED, "deleted or moved after the backup");
+    ClusterScenario.assertRefused(() -> it.read(id), Code.FAILED, "deleted or moved after the backup");
   }
 
   @SeededTest(seeds = 2, nightly = 20)
-  void aSegmentThatGotFilesSinceIsToldOfAndNotWrittenAgain(Random random) throws IOException {
-    var it = new CodedFiles(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
+  void aSegmentWithNewerFilesIsReportedAndNotWrittenAgain(Random random) throws IOException {
+    var it = new ErasureCodingFixture(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long kept = it.upload(8);
     long segment = it.segment(kept).id();
     if (random.nextBoolean()) {
@@ -212,25 +212,25 @@ class RestoreTest {
   @SeededTest(seeds = 3, nightly = 30)
   void aSegmentThatGotFilesSinceIsNotCodedOrDeletedUntilItIsDiscarded(Random random)
       throws IOException {
-    var it = new CodedFiles(random, 3, 2, 1);
+    var it = new ErasureCodingFixture(random, 3, 2, 1);
     long kept = it.upload(8);
     var volume = FileSegment.volume(it.segment(kept).id());
     var backup = it.cluster.backUp("b", false);
-    it.upload(FileSpan.maxBytes(CodedFiles.GEOMETRY) - 1);
+    it.upload(FileSpan.maxBytes(ErasureCodingFixture.GEOMETRY) - 1);
     if (random.nextBoolean()) {
       it.seal();
-      it.awaitSettled();
+      it.awaitStable();
     }
     long storedBytes = it.storedBytes();
 
     for (int restores = 0; restores < 2; restores++) {
       it.cluster.restore(backup);
       it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
-      it.cluster.run(Scenario.seconds(30));
+      it.cluster.run(ClusterScenario.seconds(30));
       backup = it.cluster.backUp("c" + restores, false);
     }
     it.change(new FileChange.Purge(kept));
-    it.cluster.run(Scenario.seconds(30));
+    it.cluster.run(ClusterScenario.seconds(30));
 
     assertThat(it.storedBytes()).isEqualTo(storedBytes);
     assertThat(it.cluster.call(REPORT).heldSegments()).containsExactly(volume);
@@ -241,7 +241,7 @@ class RestoreTest {
     it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
   }
 
-  private static void finishWithout(Scenario it, String... datanodes) throws ClusterException {
+  private static void finishWithout(ClusterScenario it, String... datanodes) throws ClusterException {
     it.cluster.call(new AdminRequest.Restore(List.of(datanodes)));
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
   }

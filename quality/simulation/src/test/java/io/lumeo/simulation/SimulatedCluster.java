@@ -28,8 +28,8 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLog;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedReplicatedLog;
+import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
 /// address, and those with the same number share a host.
 final class SimulatedCluster {
   /// How long, in simulated time, a call waits before it fails the test.
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   static final String ADMIN = "admin";
 
@@ -128,14 +128,14 @@ final class SimulatedCluster {
   final ClusterTimeouts timings;
 
   /// The oldest master version, as reported to the masters.
-  Supplier<ProtocolVersion> oldestMaster = () -> NextVersion.NUMBER;
+  Supplier<ProtocolVersion> oldestMaster = () -> NextProtocolVersion.NUMBER;
 
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
-  final SimulatedLog log;
+  final SimulatedReplicatedLog log;
 
   private final Random random;
-  private final SortedMap<String, SimulatedLoop> loops = new TreeMap<>();
+  private final SortedMap<String, SimulatedEventLoop> loops = new TreeMap<>();
   private final Map<String, RpcHandler> services = new HashMap<>();
   private final Map<String, MasterStateMachine> machines = new HashMap<>();
   private final Map<String, List<Datanode.Disk>> disks = new HashMap<>();
@@ -160,10 +160,10 @@ final class SimulatedCluster {
     this.network = new SimulatedNetwork(clock, random);
     var masters = numbered("master", shape.masters());
     this.log =
-        new SimulatedLog(
+        new SimulatedReplicatedLog(
             clock, random, network, masters.stream().map(SimulatedCluster::member).toList());
     this.newest = new ClusterState(shape.geometry());
-    var loop = new SimulatedLoop(clock, random);
+    var loop = new SimulatedEventLoop(clock, random);
     this.admin =
         new MasterClient(
             loop, network.from(ADMIN, new PeerIdentity(PeerIdentity.Role.ADMIN, ADMIN), loop), masters);
@@ -196,7 +196,7 @@ final class SimulatedCluster {
 
   /// The same at another address than its name, which only a datanode can have.
   void start(String name, String address) {
-    var loop = new SimulatedLoop(clock, random);
+    var loop = new SimulatedEventLoop(clock, random);
     var role = role(name);
     var peers = network.from(name, new PeerIdentity(role, name), loop);
     RpcHandler service =
@@ -266,7 +266,7 @@ final class SimulatedCluster {
     return requireNonNull(log.leader());
   }
 
-  SimulatedLoop loop(String name) {
+  SimulatedEventLoop loop(String name) {
     return requireNonNull(loops.get(name), name);
   }
 
@@ -365,13 +365,13 @@ final class SimulatedCluster {
     clock.advance(time);
   }
 
-  /// Moves the clock until `condition` holds, and fails if it does not within [#PATIENCE].
+  /// Moves the clock until `condition` holds, and fails if it does not within [#TIMEOUT].
   ///
   /// @return how long it took, to within a sixteenth
   Duration runUntil(String what, BooleanSupplier condition) {
     long begin = clock.nanos();
-    if (!runUntil(condition, PATIENCE)) {
-      throw new AssertionError("waited %s in vain until %s".formatted(PATIENCE, what));
+    if (!runUntil(condition, TIMEOUT)) {
+      throw new AssertionError("waited %s in vain until %s".formatted(TIMEOUT, what));
     }
     return Duration.ofNanos(clock.nanos() - begin);
   }
@@ -466,7 +466,7 @@ final class SimulatedCluster {
     };
   }
 
-  private Master startMaster(String name, SimulatedLoop loop, RpcTransport peers) {
+  private Master startMaster(String name, SimulatedEventLoop loop, RpcTransport peers) {
     var machine = new MasterStateMachine(shape.geometry());
     machines.put(name, machine);
     var replicated = log.start(member(name), loop, new Observed(machine));
@@ -477,7 +477,7 @@ final class SimulatedCluster {
             replicated,
             machine,
             new Master.Settings(
-                "simulated", timings, () -> oldestMaster.get(), NextVersion::requiredBy));
+                "simulated", timings, () -> oldestMaster.get(), NextProtocolVersion::requiredBy));
 
     if (backup != null) {
       master.restoreFrom(backup);
@@ -486,7 +486,7 @@ final class SimulatedCluster {
     return master;
   }
 
-  private Datanode startDatanode(String name, String address, SimulatedLoop loop, RpcTransport peers) {
+  private Datanode startDatanode(String name, String address, SimulatedEventLoop loop, RpcTransport peers) {
     var own =
         disks.computeIfAbsent(
             name,
@@ -508,7 +508,7 @@ final class SimulatedCluster {
     return datanode;
   }
 
-  private Gateway startGateway(String name, SimulatedLoop loop, RpcTransport peers) {
+  private Gateway startGateway(String name, SimulatedEventLoop loop, RpcTransport peers) {
     var uri = "nbd://" + name + "/{name}";
     var settings =
         new Gateway.Settings(

@@ -17,7 +17,7 @@ final class VolumeModel {
     final List<Candidate> place;
 
     /// Whether it can no longer take effect later.
-    boolean settled;
+    boolean resolved;
 
     /// Whether it is from before the present lease.
     boolean inherited;
@@ -32,7 +32,7 @@ final class VolumeModel {
     }
 
     void inherit() {
-      settled = true;
+      resolved = true;
       inherited = true;
       hidden = false;
       overwritten = false;
@@ -94,7 +94,7 @@ final class VolumeModel {
 
     /// It may have taken effect, or not.
     void failed() {
-      own.forEach(candidate -> candidate.settled = true);
+      own.forEach(candidate -> candidate.resolved = true);
     }
   }
 
@@ -243,7 +243,7 @@ final class VolumeModel {
 
   private static void addSettled(List<Candidate> place, List<Candidate> to) {
     for (var candidate : place) {
-      if (candidate.settled) {
+      if (candidate.resolved) {
         to.add(candidate);
       }
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// be there, be missing, be torn at 512-byte sectors, or have been overtaken by later ones. A disk
 /// that keeps its flush promise and nothing else is the worst disk that an engine must survive.
 ///
-/// Disks that share a [PowerSupply] lose power in the same instant. A copy of a disk, and so a
+/// Disks that share a [SimulatedPowerSupply] lose power in the same instant. A copy of a disk, and so a
 /// crash, costs next to nothing, so thousands of crashes can be tried.
 ///
 /// **Threads.** All methods may be called by many threads at once; each operation is done as a
@@ -67,25 +67,25 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  private final PowerSupply power;
+  private final SimulatedPowerSupply power;
   private final DiskImage durable;
   private final DiskImage current;
   private final List<Unflushed> unflushed = new ArrayList<>();
   private volatile long sizeBytes;
-  private Fault fault = Fault.NONE;
+  private DiskFault fault = DiskFault.NONE;
   private boolean closed;
 
   /// An empty disk with a power supply of its own, which never fails.
   public CrashingDisk(long sizeBytes) {
-    this(sizeBytes, new PowerSupply());
+    this(sizeBytes, new SimulatedPowerSupply());
   }
 
   /// An empty disk on `power`.
-  public CrashingDisk(long sizeBytes, PowerSupply power) {
+  public CrashingDisk(long sizeBytes, SimulatedPowerSupply power) {
     this(new DiskImage(sizeBytes), sizeBytes, power);
   }
 
-  private CrashingDisk(DiskImage durable, long sizeBytes, PowerSupply power) {
+  private CrashingDisk(DiskImage durable, long sizeBytes, SimulatedPowerSupply power) {
     this.durable = durable;
     this.current = durable.copy();
     this.sizeBytes = sizeBytes;
@@ -94,7 +94,7 @@ public final class CrashingDisk implements BlockDevice {
 
   /// The disk as it may be found when the power is back, on `power`; which of the possible ones,
   /// `random` decides. This disk is not changed, so the same crash can be looked at many times.
-  public synchronized CrashingDisk crash(Random random, PowerSupply power) {
+  public synchronized CrashingDisk crash(Random random, SimulatedPowerSupply power) {
     var survivor = durable.copy();
     switch (random.nextInt(6)) {
       case 0 -> {} // Nothing that was in the cache reached the disk.
@@ -106,9 +106,9 @@ public final class CrashingDisk implements BlockDevice {
     return new CrashingDisk(survivor, sizeBytes, power);
   }
 
-  /// As [#crash(Random, PowerSupply)], on a power supply that never fails.
+  /// As [#crash(Random, SimulatedPowerSupply)], on a power supply that never fails.
   public CrashingDisk crash(Random random) {
-    return crash(random, new PowerSupply());
+    return crash(random, new SimulatedPowerSupply());
   }
 
   /// The writes reached the disk in order up to one, of which the sectors did up to one.
@@ -146,11 +146,11 @@ public final class CrashingDisk implements BlockDevice {
 
   /// The disk with all that was written to it, flushed or not, as after an orderly stop.
   public synchronized CrashingDisk copy() {
-    return new CrashingDisk(current.copy(), sizeBytes, new PowerSupply());
+    return new CrashingDisk(current.copy(), sizeBytes, new SimulatedPowerSupply());
   }
 
-  /// Lets `fault` look at every operation from now on; [Fault#NONE] ends that.
-  public synchronized void inject(Fault fault) {
+  /// Lets `fault` look at every operation from now on; [DiskFault#NONE] ends that.
+  public synchronized void inject(DiskFault fault) {
     this.fault = fault;
   }
 
@@ -167,7 +167,7 @@ public final class CrashingDisk implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    meetFault(Fault.Operation.READ, offset, target.byteSize());
+    meetFault(DiskFault.Operation.READ, offset, target.byteSize());
     synchronized (this) {
       checkOpen();
       power.check();
@@ -178,21 +178,21 @@ public final class CrashingDisk implements BlockDevice {
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     checkRange(offset, source.byteSize());
-    meetFault(Fault.Operation.WRITE, offset, source.byteSize());
+    meetFault(DiskFault.Operation.WRITE, offset, source.byteSize());
     log(new Unflushed(offset, source.byteSize(), source.toArray(ValueLayout.JAVA_BYTE)));
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkRange(offset, lengthBytes);
-    meetFault(Fault.Operation.DISCARD, offset, lengthBytes);
+    meetFault(DiskFault.Operation.DISCARD, offset, lengthBytes);
     log(new Unflushed(offset, lengthBytes, null));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
     checkRange(offset, lengthBytes);
-    meetFault(Fault.Operation.WRITE_ZEROES, offset, lengthBytes);
+    meetFault(DiskFault.Operation.WRITE_ZEROES, offset, lengthBytes);
     log(new Unflushed(offset, lengthBytes, null));
   }
 
@@ -208,7 +208,7 @@ public final class CrashingDisk implements BlockDevice {
 
   @Override
   public void flush() throws IOException {
-    meetFault(Fault.Operation.FLUSH, 0, 0);
+    meetFault(DiskFault.Operation.FLUSH, 0, 0);
     synchronized (this) {
       checkOpen();
       if (power.cutDuringNext()) {
@@ -245,7 +245,7 @@ public final class CrashingDisk implements BlockDevice {
   /// Grows the disk, durably and at once.
   @Override
   public void extend(long newSizeBytes) throws IOException {
-    meetFault(Fault.Operation.EXTEND, sizeBytes, newSizeBytes - sizeBytes);
+    meetFault(DiskFault.Operation.EXTEND, sizeBytes, newSizeBytes - sizeBytes);
     grow(newSizeBytes);
   }
 
@@ -267,9 +267,9 @@ public final class CrashingDisk implements BlockDevice {
     closed = true;
   }
 
-  private void meetFault(Fault.Operation operation, long offset, long lengthBytes)
+  private void meetFault(DiskFault.Operation operation, long offset, long lengthBytes)
       throws IOException {
-    Fault now;
+    DiskFault now;
     synchronized (this) {
       now = fault;
     }

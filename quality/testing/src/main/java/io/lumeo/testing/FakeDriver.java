@@ -45,13 +45,13 @@ public final class FakeDriver implements StorageDriver {
               Remedy.manual("Screw another board to {name}.")));
 
   /// By state directory and name, so that the commands and the server of one JVM see the same.
-  private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
+  private static final Map<Path, InMemoryStorageSystem> SYSTEMS = new ConcurrentHashMap<>();
 
   /// For the [java.util.ServiceLoader].
   public FakeDriver() {}
 
   /// A system that was opened before, for a test to write to.
-  public static MemorySystem opened(String name, Path state) {
+  public static InMemoryStorageSystem opened(String name, Path state) {
     return Objects.requireNonNull(SYSTEMS.get(state.resolve(name)), name + " was never opened");
   }
 
@@ -77,9 +77,9 @@ public final class FakeDriver implements StorageDriver {
     };
   }
 
-  private static MemorySystem rack(String name, InstantSource clock) {
+  private static InMemoryStorageSystem rack(String name, InstantSource clock) {
     var rack =
-        new MemorySystem(name, clock)
+        new InMemoryStorageSystem(name, clock)
             .standalonePool("upper", SHELF, GIB, 2 * GIB)
             .standalonePool("lower", SHELF, GIB, 2 * GIB)
             .servedAt("iscsi://%s.example/".formatted(name))

@@ -19,7 +19,7 @@ public final class SampleDataPool {
 
   /// Both pools, `names` first, and the volume.
   public static Inventory inventory() {
-    var plain = SampleTraits.LUMEO_POOL;
+    var plain = SamplePoolTraits.LUMEO_POOL;
     var db =
         new Volume(
             "db",

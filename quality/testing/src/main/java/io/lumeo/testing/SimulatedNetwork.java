@@ -15,10 +15,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// A network between [SimulatedLoop]s that can cut links in one direction, and lose, delay, repeat
+/// A network between [SimulatedEventLoop]s that can cut links in one direction, and lose, delay, repeat
 /// and reorder messages. Not thread-safe.
 public final class SimulatedNetwork {
-  private record Listener(SimulatedLoop loop, RpcHandler service) {}
+  private record Listener(SimulatedEventLoop loop, RpcHandler service) {}
 
   private final SimulatedClock clock;
   private final Random random;
@@ -33,12 +33,12 @@ public final class SimulatedNetwork {
   }
 
   /// Lets `service` answer at `address` until its loop is killed.
-  public void listen(String address, SimulatedLoop loop, RpcHandler service) {
+  public void listen(String address, SimulatedEventLoop loop, RpcHandler service) {
     listeners.put(address, new Listener(loop, service));
   }
 
   /// The network as the process at `address` sees it.
-  public RpcTransport from(String address, PeerIdentity peer, SimulatedLoop loop) {
+  public RpcTransport from(String address, PeerIdentity peer, SimulatedEventLoop loop) {
     return new RpcTransport() {
       @Override
       public <R extends Record> CompletableFuture<R> call(
@@ -69,7 +69,7 @@ public final class SimulatedNetwork {
 
   @SuppressWarnings("unchecked") // a service answers a request with its type of reply
   private <R extends Record> CompletableFuture<R> send(
-      String from, PeerIdentity peer, SimulatedLoop loop, String to, ClusterRequest<R> request, Duration timeout) {
+      String from, PeerIdentity peer, SimulatedEventLoop loop, String to, ClusterRequest<R> request, Duration timeout) {
     var result = new CompletableFuture<R>();
     var timer = loop.schedule(timeout, () -> result.completeExceptionally(unreachable(to)));
     Consumer<Runnable> reply =

@@ -75,18 +75,18 @@ class CrashingDiskTest {
 
   @Test
   void disksOnOneSupplyLosePowerAtTheSameOperation() throws IOException {
-    var power = new PowerSupply().cutAt(3);
+    var power = new SimulatedPowerSupply().cutAt(3);
     var metadata = new CrashingDisk(SIZE, power);
     var data = new CrashingDisk(SIZE, power);
     write(metadata, 0, 512, 1);
     write(data, 0, 512, 1);
     assertThatThrownBy(metadata::flush)
-        .isInstanceOf(PowerCut.class)
+        .isInstanceOf(PowerCutException.class)
         .hasMessage("the power was cut at operation 3");
     assertThat(power.isCut()).isTrue();
-    assertThatThrownBy(() -> write(data, 0, 1, 1)).isInstanceOf(PowerCut.class);
-    assertThatThrownBy(() -> read(data, 0, 1)).isInstanceOf(PowerCut.class);
-    assertThatThrownBy(data::flush).isInstanceOf(PowerCut.class);
+    assertThatThrownBy(() -> write(data, 0, 1, 1)).isInstanceOf(PowerCutException.class);
+    assertThatThrownBy(() -> read(data, 0, 1)).isInstanceOf(PowerCutException.class);
+    assertThatThrownBy(data::flush).isInstanceOf(PowerCutException.class);
     assertThat(power.operations()).isEqualTo(3);
     assertThat(metadata.unflushedCount()).isEqualTo(1);
     assertThatThrownBy(() -> power.cutAt(2)).isInstanceOf(IllegalArgumentException.class);
@@ -94,8 +94,8 @@ class CrashingDiskTest {
 
   @Test
   void aWriteThatIsCutMayBeThereInPart() throws IOException {
-    var disk = new CrashingDisk(SIZE, new PowerSupply().cutAt(1));
-    assertThatThrownBy(() -> write(disk, 0, 4096, 7)).isInstanceOf(PowerCut.class);
+    var disk = new CrashingDisk(SIZE, new SimulatedPowerSupply().cutAt(1));
+    assertThatThrownBy(() -> write(disk, 0, 4096, 7)).isInstanceOf(PowerCutException.class);
     Set<Integer> kept = new HashSet<>();
     for (int seed = 0; seed < 100; seed++) {
       int sevens = 0;
@@ -109,29 +109,29 @@ class CrashingDiskTest {
 
   @Test
   void powerCanBeCutByHand() {
-    var power = new PowerSupply();
+    var power = new SimulatedPowerSupply();
     var disk = new CrashingDisk(SIZE, power);
     power.cut();
-    assertThatThrownBy(disk::flush).isInstanceOf(PowerCut.class);
+    assertThatThrownBy(disk::flush).isInstanceOf(PowerCutException.class);
   }
 
   @Test
   void errorsAreInjectedWhereAsked() throws IOException {
     var disk = new CrashingDisk(SIZE);
-    disk.inject(Fault.atNth(Fault.Operation.WRITE, 2));
+    disk.inject(DiskFault.atNth(DiskFault.Operation.WRITE, 2));
     write(disk, 0, 10, 1);
     assertThatThrownBy(() -> write(disk, 0, 10, 2)).hasMessage("injected error: WRITE at 0");
     write(disk, 10, 10, 3);
     assertThat(read(disk, 0, 1)).containsExactly(1);
 
-    disk.inject(Fault.inRange(Fault.Operation.READ, 100, 100));
+    disk.inject(DiskFault.inRange(DiskFault.Operation.READ, 100, 100));
     read(disk, 0, 100);
     read(disk, 200, 100);
     assertThatThrownBy(() -> read(disk, 199, 1)).hasMessage("injected error: READ at 199");
 
-    disk.inject(Fault.always(Fault.Operation.FLUSH));
+    disk.inject(DiskFault.always(DiskFault.Operation.FLUSH));
     assertThatThrownBy(disk::flush).isInstanceOf(IOException.class);
-    disk.inject(Fault.NONE);
+    disk.inject(DiskFault.NONE);
     disk.flush();
     assertThat(disk.unflushedCount()).isZero();
   }

@@ -18,8 +18,8 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,19 +40,19 @@ class SnapshotCopierTest {
   private static final long GIB = 1 << 30;
 
   private Instant now = Instant.parse("2026-03-01T12:00:00Z");
-  private MemorySystem here;
-  private MemorySystem there;
+  private InMemoryStorageSystem here;
+  private InMemoryStorageSystem there;
   private SnapshotCopier copier;
   private String home;
 
   @BeforeEach
   void make() {
     here =
-        new MemorySystem("here", () -> now)
+        new InMemoryStorageSystem("here", () -> now)
             .group("vg", 100 * GIB)
             .thinPool("vg", "thin", 50 * GIB, GIB);
     there =
-        new MemorySystem("there", () -> now)
+        new InMemoryStorageSystem("there", () -> now)
             .group("far", 100 * GIB)
             .thinPool("far", "pool", GIB, GIB);
     copier =
@@ -68,7 +68,7 @@ class SnapshotCopierTest {
     return here.contents().volume("vg/" + name).orElseThrow();
   }
 
-  private static void change(MemorySystem system, Change change) throws StorageSystemException {
+  private static void change(InMemoryStorageSystem system, Change change) throws StorageSystemException {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -95,7 +95,7 @@ class SnapshotCopierTest {
     var first = copy(monday);
     assertThat(first.base()).isEmpty();
     assertThat(first.transferredBytes()).isEqualTo(MIB);
-    assertThat(here.holdsSame(monday.uuid(), there, first.volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, first.volume())).isTrue();
     assertThat(held()).containsExactly("monday");
 
     here.overwrite(home, new VolumeRange(256 * KIB, 64 * KIB));
@@ -105,8 +105,8 @@ class SnapshotCopierTest {
     var second = copy(tuesday);
     assertThat(second.base()).contains("monday");
     assertThat(second.transferredBytes()).isEqualTo(64 * KIB);
-    assertThat(here.holdsSame(tuesday.uuid(), there, second.volume())).isTrue();
-    assertThat(here.holdsSame(monday.uuid(), there, first.volume())).isTrue();
+    assertThat(here.hasSameContent(tuesday.uuid(), there, second.volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, first.volume())).isTrue();
     assertThat(held()).containsExactly("tuesday");
     assertThat(copy(tuesday).unchanged()).isTrue();
   }
@@ -146,7 +146,7 @@ class SnapshotCopierTest {
     assertThat(held()).containsExactlyInAnyOrder("monday", "tuesday");
     var copied = copy(tuesday);
     assertThat(copied.base()).contains("monday");
-    assertThat(here.holdsSame(tuesday.uuid(), there, copied.volume())).isTrue();
+    assertThat(here.hasSameContent(tuesday.uuid(), there, copied.volume())).isTrue();
     assertThat(there.contents().volumes()).hasSize(2);
   }
 
@@ -194,7 +194,7 @@ class SnapshotCopierTest {
         .isInstanceOf(OutOfSpace.class)
         .hasMessageContaining("3 MiB more is needed");
     there.freeData("pool", 100 * MIB);
-    assertThat(here.holdsSame(large.uuid(), there, copy(large).volume())).isTrue();
+    assertThat(here.hasSameContent(large.uuid(), there, copy(large).volume())).isTrue();
   }
 
   /// Later writes would be missing from its copy and from every delta based on it.
@@ -217,7 +217,7 @@ class SnapshotCopierTest {
     var tuesday = snapshot("tuesday");
     var second = copy(tuesday);
     assertThat(second.base()).isEmpty();
-    assertThat(here.holdsSame(tuesday.uuid(), there, second.volume())).isTrue();
+    assertThat(here.hasSameContent(tuesday.uuid(), there, second.volume())).isTrue();
 
     here.setReadOnly(tuesday.uuid(), false);
     here.overwrite(tuesday.uuid(), new VolumeRange(0, 64 * KIB));
@@ -245,7 +245,7 @@ class SnapshotCopierTest {
 
     assertThat(copied.base()).contains("sunday");
     assertThat(copied.warnings()).singleElement().asString().contains("home-monday", "modified");
-    assertThat(here.holdsSame(tuesday.uuid(), there, copied.volume())).isTrue();
+    assertThat(here.hasSameContent(tuesday.uuid(), there, copied.volume())).isTrue();
     assertThat(there.contents().volume(base.volume()).orElseThrow().tags())
         .contains(VolumeTags.DIVERGED);
   }
@@ -258,7 +258,7 @@ class SnapshotCopierTest {
     var again = copier.copy(JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
 
     assertThat(again.unchanged()).isFalse();
-    assertThat(here.holdsSame(monday.uuid(), there, again.volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, again.volume())).isTrue();
   }
 
   @Test
@@ -333,7 +333,7 @@ class SnapshotCopierTest {
     var copied = copy(monday);
 
     assertThat(copied.warnings()).singleElement().asString().contains("started over");
-    assertThat(here.holdsSame(monday.uuid(), there, copied.volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, copied.volume())).isTrue();
     assertThat(there.contents().volumes()).extracting(Volume::name).containsExactly("left");
   }
 
@@ -440,23 +440,23 @@ class SnapshotCopierTest {
       copyOnABadDay(snapshot("day" + day), random);
       for (var copy : there.contents().volumes()) {
         var of = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
-        assertThat(VolumeTags.isIncompleteCopy(copy.tags()) || here.holdsSame(of, there, copy.uuid()))
+        assertThat(VolumeTags.isIncompleteCopy(copy.tags()) || here.hasSameContent(of, there, copy.uuid()))
             .as("day %d, %s", day, copy.name())
             .isTrue();
       }
     }
     var last = here.contents().volume("vg/day5").orElseThrow();
-    assertThat(here.holdsSame(last.uuid(), there, copy(last).volume())).isTrue();
+    assertThat(here.hasSameContent(last.uuid(), there, copy(last).volume())).isTrue();
   }
 
   private void copyOnABadDay(Volume snapshot, Random random) {
     var mishaps =
         EnumSet.of(
-            Mishap.FAILS,
-            Mishap.HANGS,
-            Mishap.HANGS_AFTERWARDS,
-            Mishap.IS_UNDONE,
-            Mishap.IS_NOT_REACHED);
+            InjectedFault.FAILS,
+            InjectedFault.HANGS,
+            InjectedFault.HANGS_AFTERWARDS,
+            InjectedFault.IS_UNDONE,
+            InjectedFault.IS_NOT_REACHED);
     here.unreliable(random, 0.03, mishaps);
     there.unreliable(random, 0.03, mishaps);
     for (boolean isThere = false; !isThere; ) {

@@ -14,7 +14,7 @@ import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -152,7 +152,7 @@ public final class HostFixture {
   public void addSilentHost() throws IOException {
     others.put(
         "nowhere",
-        ScriptedCommands.answering(_ -> {
+        ScriptedCommandRunner.answering(_ -> {
           throw new HostCommandException.TimedOut("I/O timed out");
         }));
     var file = directory.resolve("lumeo.yaml");

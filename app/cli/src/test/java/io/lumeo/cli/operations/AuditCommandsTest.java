@@ -10,7 +10,7 @@ import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class AuditCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            directory, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
+            directory, ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
     record = directory.resolve("audit.jsonl");
     Files.writeString(
         directory.resolve("lumeo.yaml"),

@@ -9,7 +9,7 @@ import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,10 +27,10 @@ class ConfigurationCommandsTest {
   private final List<String> ran = new ArrayList<>();
   private Runnable onSignal = () -> {};
   private final CommandRunner host =
-      ScriptedCommands.answering(command -> {
+      ScriptedCommandRunner.answering(command -> {
         ran.add(command.toString());
         onSignal.run();
-        return ScriptedCommands.success("");
+        return ScriptedCommandRunner.success("");
       });
   private HostFixture lumeo;
   private Path file;

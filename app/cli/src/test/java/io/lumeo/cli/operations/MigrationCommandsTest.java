@@ -10,7 +10,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -39,7 +39,7 @@ class MigrationCommandsTest {
 
   @BeforeEach
   void configure() throws IOException {
-    lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
+    lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
     lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     for (var pool : List.of("old", "new")) {
@@ -67,7 +67,7 @@ class MigrationCommandsTest {
   private CommandResult answer(HostCommand command) throws HostCommandException, InterruptedException {
     if (command.program().equals("/bin/stop")) {
       host.named("mail").unmounted();
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (!command.program().matches("thin_delta|thin_dump")) {
       return host.run(command);
@@ -78,7 +78,7 @@ class MigrationCommandsTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return ScriptedCommands.success("");
+    return ScriptedCommandRunner.success("");
   }
 
   /// Returns the output of a command that says its steps on standard error.

@@ -15,7 +15,7 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalStateSession;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -52,9 +52,9 @@ class NativePoolOperationsTest {
     lumeo =
         new HostFixture(
             directory,
-            ScriptedCommands.answering(command -> {
+            ScriptedCommandRunner.answering(command -> {
               programs.add(command.arguments());
-              return ScriptedCommands.success("");
+              return ScriptedCommandRunner.success("");
             }));
     // The pool writes down by the machine's clock when a snapshot was made.
     lumeo.now = Instant.now().truncatedTo(ChronoUnit.SECONDS);

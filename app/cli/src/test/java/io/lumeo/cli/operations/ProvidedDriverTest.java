@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,14 +34,14 @@ class ProvidedDriverTest {
     @Override
     public StorageSystem open(
         String name, Map<String, String> options, Path state, InstantSource clock) {
-      return new MemorySystem(name, clock).group(options.getOrDefault("group", "vg0"), 1L << 30);
+      return new InMemoryStorageSystem(name, clock).group(options.getOrDefault("group", "vg0"), 1L << 30);
     }
   }
 
   @Test
   void itsKindIsConfiguredAndOpenedLikeAnyOther() throws IOException {
     var lumeo =
-        new HostFixture(directory, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+        new HostFixture(directory, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
     Files.writeString(
         directory.resolve("lumeo.yaml"),
         """

@@ -11,7 +11,7 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ class StateBackupCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            directory, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
+            directory, ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
     archive = directory.resolve("backup.zip");
     Files.createDirectories(directory.resolve("conf.d"));
     Files.createDirectories(directory.resolve("state"));

@@ -10,7 +10,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -46,7 +46,7 @@ class UnconfiguredWorkflowsTest {
 
   @BeforeEach
   void standInTheDirectoryOfAPool() throws IOException {
-    lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
+    lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
     pool = Files.createDirectory(directory.resolve("demo"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
@@ -63,30 +63,30 @@ class UnconfiguredWorkflowsTest {
     var line = String.join(" ", command.arguments());
     if (line.startsWith("nbdfuse")) {
       attached.complete(Path.of(line.substring(line.indexOf("socket=") + "socket=".length())));
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (line.startsWith("losetup --find")) {
       assertThat(attached.join()).exists();
-      return ScriptedCommands.success("/dev/loop7\n");
+      return ScriptedCommandRunner.success("/dev/loop7\n");
     }
     if (line.matches("blkid .*/dev/loop7")) {
-      return ScriptedCommands.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
+      return ScriptedCommandRunner.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
     }
     if (line.matches("losetup .*|.*-volume")) {
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (line.contains("find ./note")) {
-      return ScriptedCommands.success("./note\0f\0\0");
+      return ScriptedCommandRunner.success("./note\0f\0\0");
     }
     if (line.contains("cp -a")) {
       copiedOut.add(line.substring(line.indexOf("cp -a")));
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (line.matches("test -e .*/note|test -O /var/admin/restored-wednesday .*")) {
-      return ScriptedCommands.failure(1, "");
+      return ScriptedCommandRunner.failure(1, "");
     }
     return line.matches("pwd|test -d /(var|srv)/.*|test -O .*")
-        ? ScriptedCommands.success("/var/admin\n")
+        ? ScriptedCommandRunner.success("/var/admin\n")
         : host.run(command);
   }
 
@@ -189,9 +189,9 @@ class UnconfiguredWorkflowsTest {
     lumeo.addHost("db1", disks);
     lumeo.addHost(
         "db2",
-        ScriptedCommands.answering(command ->
+        ScriptedCommandRunner.answering(command ->
             command.arguments().contains("--getss")
-                ? ScriptedCommands.success("4096\n")
+                ? ScriptedCommandRunner.success("4096\n")
                 : disks.run(command)));
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
         .doesNotContain("sector");
@@ -205,7 +205,7 @@ class UnconfiguredWorkflowsTest {
   void aCopyOverSshNeedsNoConfiguration() throws IOException {
     var db1 = HostFixture.example();
     var device = directory.resolve("device");
-    lumeo.addHost("db1", ScriptedCommands.answering(command -> onFile(device, command, db1)));
+    lumeo.addHost("db1", ScriptedCommandRunner.answering(command -> onFile(device, command, db1)));
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
         .contains("would transfer 1 MiB");
     assertThat(device).doesNotExist();
@@ -238,10 +238,10 @@ class UnconfiguredWorkflowsTest {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (line.startsWith("dmsetup remove") || line.startsWith("thin_dump")) {
-      return ScriptedCommands.success("");
+      return ScriptedCommandRunner.success("");
     }
     if (!line.matches("(dd|sha256sum) .*/dev/mapper/.*")) {
       return host.run(command);

@@ -2,7 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ public final class ClientTestAccess {
   private ClientTestAccess() {}
 
   public static PoolServerClient of(RunningServer server, OwnerToken token) {
-    return new PoolServerClient(server, token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
+    return new PoolServerClient(server, token, Duration.ofSeconds(3), TestTimeouts.HANG, TestTimeouts.HANG);
   }
 
   public static StorageSystem remote(PoolServerClient client, PoolStorageSystem here) {
@@ -23,7 +23,7 @@ public final class ClientTestAccess {
   }
 
   public static HealthView health(InetSocketAddress address) throws IOException {
-    return PoolServerClient.health(address, Timeouts.HANG);
+    return PoolServerClient.health(address, TestTimeouts.HANG);
   }
 
   public static Optional<RunningServer> find(Path directory, Duration limit) throws IOException {

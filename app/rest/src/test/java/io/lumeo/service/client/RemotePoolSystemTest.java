@@ -12,7 +12,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -82,7 +82,7 @@ class RemotePoolSystemTest {
   }
 
   private RemotePoolSystem client(Script script, Duration limit) throws IOException {
-    return client(script, limit, Timeouts.HANG);
+    return client(script, limit, TestTimeouts.HANG);
   }
 
   private RemotePoolSystem client(Script script, Duration limit, Duration healthLimit)
@@ -178,7 +178,7 @@ class RemotePoolSystemTest {
 
   @Test
   void aFailedLivenessCheckEndsTheWait() throws Exception {
-    var client = client(_ -> Optional.empty(), Timeouts.HANG, LIMIT);
+    var client = client(_ -> Optional.empty(), TestTimeouts.HANG, LIMIT);
 
     assertThatThrownBy(client::inventory)
         .isInstanceOf(StorageSystemException.Unreachable.class)

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ class LogShippersTest {
   }
 
   private static List<String> found(String file, String pattern) throws IOException {
-    var text = Files.readString(Repository.path(Path.of("docs/logs", file)));
+    var text = Files.readString(RepositoryPaths.path(Path.of("docs/logs", file)));
     return Pattern.compile(pattern).matcher(text).results().map(each -> each.group(1)).toList();
   }
 }

@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -134,7 +134,7 @@ class RatisReplicatedLogTest {
     var saving = new CompletableFuture<Boolean>();
     try (var group = new RatisTestCluster(directory, "a", "b", "c")) {
       group.stop("c");
-      var slow = group.start("c", Timeouts.HANG);
+      var slow = group.start("c", TestTimeouts.HANG);
       group.commit("all", SMALL);
       group.awaitConvergence("all");
       slow.state().saving = saving;

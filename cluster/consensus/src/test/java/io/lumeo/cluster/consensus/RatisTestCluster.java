@@ -10,7 +10,7 @@ import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -177,7 +177,7 @@ final class RatisTestCluster implements AutoCloseable {
 
   static <T> T until(Callable<Optional<T>> look) {
     return await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(20))

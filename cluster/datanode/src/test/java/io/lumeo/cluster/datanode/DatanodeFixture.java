@@ -25,7 +25,7 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -57,7 +57,7 @@ final class DatanodeFixture {
   DatanodeFixture(Random random) {
     this.random = random;
     network = new SimulatedNetwork(clock, random);
-    var loop = new SimulatedLoop(clock, random);
+    var loop = new SimulatedEventLoop(clock, random);
     caller = network.from("master", new PeerIdentity(PeerIdentity.Role.MASTER, "master"), loop);
     network.listen(
         "master",
@@ -136,7 +136,7 @@ final class DatanodeFixture {
   final class Node {
     final String name;
     private final List<Datanode.Disk> disks;
-    private SimulatedLoop loop;
+    private SimulatedEventLoop loop;
     private Datanode datanode;
     private boolean nextCallHangs;
     private UnaryOperator<Datanode.Settings> tuning = UnaryOperator.identity();
@@ -144,7 +144,7 @@ final class DatanodeFixture {
     private Node(String name, List<Datanode.Disk> disks) {
       this.name = name;
       this.disks = disks;
-      loop = new SimulatedLoop(clock, random);
+      loop = new SimulatedEventLoop(clock, random);
       datanode = start();
     }
 
@@ -178,7 +178,7 @@ final class DatanodeFixture {
     void crash() {
       kill();
       IntStream.range(0, disks.size()).forEach(disk -> store(disk).crash(random));
-      loop = new SimulatedLoop(clock, random);
+      loop = new SimulatedEventLoop(clock, random);
       datanode = start();
     }
 

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -37,7 +37,7 @@ class StripeReaderTest {
 
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedLoop loop = new SimulatedLoop(clock, random);
+  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
   private final SimulatedNetwork network = new SimulatedNetwork(clock, random);
   private final StripeReader reader =
       new StripeReader(

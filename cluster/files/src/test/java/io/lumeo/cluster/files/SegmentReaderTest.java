@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Random;
@@ -27,7 +27,7 @@ class SegmentReaderTest {
       List.of(new ReplicaLocation("a", "a", "host-a", false), new ReplicaLocation("b", "b", "host-b", false));
 
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
+  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
   private final ScriptedNetwork network = new ScriptedNetwork();
   private final SegmentReader reader =
       new SegmentReader(

@@ -6,7 +6,7 @@ import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import java.util.List;
 import java.util.Random;
 
@@ -16,7 +16,7 @@ final class GatewayFixture {
       List.of(new ReplicaLocation("a", "a", "host-a", false), new ReplicaLocation("b", "b", "host-b", false));
 
   final SimulatedClock clock = new SimulatedClock();
-  final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
+  final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
   final ScriptedNetwork network = new ScriptedNetwork();
   final GatewayContext context =
       new GatewayContext(

@@ -19,8 +19,8 @@ import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLog;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedReplicatedLog;
+import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,9 +35,9 @@ import java.util.concurrent.CompletableFuture;
 public final class MasterFixture {
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedLoop loop = new SimulatedLoop(clock, random);
+  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
   public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
-  public final SimulatedLog log;
+  public final SimulatedReplicatedLog log;
   public final LeaderTerm term;
 
   /// The history that the datanodes report.
@@ -52,7 +52,7 @@ public final class MasterFixture {
   public MasterFixture() {
     var member = new ReplicatedLog.RaftMember("m", "m", "m");
     var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
-    log = new SimulatedLog(clock, random, network, List.of(member));
+    log = new SimulatedReplicatedLog(clock, random, network, List.of(member));
     var raft = log.start(member, loop, machine);
     passMillis(200);
     long tenure = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));

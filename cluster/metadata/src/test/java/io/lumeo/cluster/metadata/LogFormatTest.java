@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.testing.RecordSamples;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,7 +121,7 @@ class LogFormatTest {
   }
 
   private static Path recording(ProtocolVersion version) {
-    return Repository.path(Path.of("cluster/metadata/src/test/resources"))
+    return RepositoryPaths.path(Path.of("cluster/metadata/src/test/resources"))
         .resolve("log-%s.txt".formatted(version));
   }
 }

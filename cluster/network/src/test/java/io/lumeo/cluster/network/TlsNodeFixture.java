@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,7 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /// The loops, transports and servers of a test, with one CA.
 final class TlsNodeFixture implements AutoCloseable {
-  static final Duration HANG = Timeouts.HANG;
+  static final Duration HANG = TestTimeouts.HANG;
 
   final CertificateAuthority authority;
   final SerialEventLoop loop;

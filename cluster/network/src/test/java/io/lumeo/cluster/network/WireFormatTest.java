@@ -4,7 +4,7 @@ import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +74,7 @@ class WireFormatTest {
   }
 
   private static Path recording(ProtocolVersion version) {
-    return Repository.path(Path.of("cluster/network/src/main/resources/io/lumeo/cluster/network"))
+    return RepositoryPaths.path(Path.of("cluster/network/src/main/resources/io/lumeo/cluster/network"))
         .resolve("wire-%s.txt".formatted(version));
   }
 }

@@ -16,7 +16,7 @@ import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -167,7 +167,7 @@ class ClusterFileStoreTest {
     // The gateway may have taken the segment first; then the collection does not wait for it.
     var ask = new AdminRequest.GetVolumes(List.of(FileSegment.volume(before)));
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .until(() -> {
           files.collect((_, _) -> {});
           return admin.call(ask).volumes().isEmpty();

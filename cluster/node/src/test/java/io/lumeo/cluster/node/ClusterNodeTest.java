@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -80,7 +80,7 @@ class ClusterNodeTest {
           .contains("disk_usage_percent{", "write_throughput_mbps{", "io_latency_ms{");
       for (var node : layout.nodes()) {
         await()
-            .atMost(Timeouts.HANG)
+            .atMost(TestTimeouts.HANG)
             .until(() -> get(node, "/api/v1/health").matches("(?s)200 .*\"healthy\":true.*"));
       }
       assertThat(get(layout.node("gateway-1"), "/api/v1/nodes")).startsWith("404");
@@ -98,7 +98,7 @@ class ClusterNodeTest {
       cluster.start(joining(first, PeerIdentity.Role.MASTER, "m", 20_002, token(admin, PeerIdentity.Role.MASTER)));
 
       await()
-          .atMost(Timeouts.HANG)
+          .atMost(TestTimeouts.HANG)
           .until(() -> {
             var status = patiently(admin, new AdminRequest.GetStatus(false));
             return status.masters().members().size() == 2 && status.datanodes().size() == 1;
@@ -140,7 +140,7 @@ class ClusterNodeTest {
         var admin = AdminClient.open(cluster.credentials())) {
       var masters = patiently(admin, new AdminRequest.GetStatus(false)).masters();
       await()
-          .atMost(Timeouts.HANG)
+          .atMost(TestTimeouts.HANG)
           .until(() -> {
             long before = patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex();
             return patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex()
@@ -257,7 +257,7 @@ class ClusterNodeTest {
 
   private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request)
       throws IOException {
-    return admin.call(request, Timeouts.HANG, Timeouts.HANG);
+    return admin.call(request, TestTimeouts.HANG, TestTimeouts.HANG);
   }
 
   private static NbdClient connect(InProcessCluster cluster) throws IOException {

@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ class DatanodeStatsReporterTest {
   private static final long MILLI = 1_000_000;
 
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
+  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
   private final List<DatanodeStats> told = new ArrayList<>();
   private long calls;
 

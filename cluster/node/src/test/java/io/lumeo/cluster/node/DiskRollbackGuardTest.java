@@ -13,7 +13,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedEventLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class DiskRollbackGuardTest {
   private static final String NEW_MASTER = "new:1";
 
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
+  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
 
   @Test
   void reportsMissingMastersUntilAHeartbeatListsNewOnes(@TempDir Path directory)

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.NodeConnectivityProbe;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -28,7 +28,7 @@ class NodeConnectivityProbeTest {
     var other = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("other")), shape);
     var node = ours.node("datanode-1");
     var uuid = NodeCredentials.load(node.certificates()).clusterUuid();
-    var probe = new NodeConnectivityProbe(uuid, InstantSource.system(), Timeouts.HANG);
+    var probe = new NodeConnectivityProbe(uuid, InstantSource.system(), TestTimeouts.HANG);
     var nextWeek = InstantSource.offset(InstantSource.system(), Duration.ofDays(7));
 
     assertThat(examine(probe, node.id(), "")).contains("check the address");
@@ -36,11 +36,11 @@ class NodeConnectivityProbeTest {
     try (var _ = ClusterNode.start(node, _ -> {})) {
       assertThat(examine(probe, "datanode-2", node.endpoint()))
           .contains("datanode-1 responds at its address; check the address");
-      assertThat(examine(new NodeConnectivityProbe(uuid, nextWeek, Timeouts.HANG), node.id(), node.endpoint()))
+      assertThat(examine(new NodeConnectivityProbe(uuid, nextWeek, TestTimeouts.HANG), node.id(), node.endpoint()))
           .contains("check the clock");
       assertThat(
               examine(
-                  new NodeConnectivityProbe("x", InstantSource.system(), Timeouts.HANG),
+                  new NodeConnectivityProbe("x", InstantSource.system(), TestTimeouts.HANG),
                   node.id(),
                   node.endpoint()))
           .contains("another cluster; check the certificate");
@@ -76,7 +76,7 @@ class NodeConnectivityProbeTest {
 
   private static void awaitReason(NodeConnectivityProbe probe, NodeConfiguration node, String pattern) {
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .untilAsserted(
             () -> assertThat(examine(probe, node.id(), node.endpoint())).matches(pattern));
   }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.rig.SmallDisk;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class NodeSupervisorIT {
 
   @Test
   void aMasterOutlastsAFullDiskWithAllThatItCommitted(@TempDir Path directory) throws IOException {
-    try (var disk = SmallDisk.mount(directory.resolve("disk"), 32)) {
+    try (var disk = SmallTmpfs.mount(directory.resolve("disk"), 32)) {
       var cluster = new ClusterAdminDirectory(disk.directory().resolve("cluster"));
       var master =
           LocalCluster.create(
@@ -35,7 +35,7 @@ class NodeSupervisorIT {
       try (var admin = AdminClient.open(cluster.credentials())) {
         long committed = 7 << 20;
         try (var _ = NodeSupervisor.start(master, fatal::add)) {
-          admin.call(new AdminRequest.LimitRepair(committed), Timeouts.HANG, Timeouts.HANG);
+          admin.call(new AdminRequest.LimitRepair(committed), TestTimeouts.HANG, TestTimeouts.HANG);
           disk.fill();
           // Until what the log had reserved is used up, and the master has closed its port.
           while (listens(master)) {
@@ -73,7 +73,7 @@ class NodeSupervisorIT {
 
   private static long limit(AdminClient admin) throws IOException {
     return admin
-        .call(new AdminRequest.GetStatus(false), Timeouts.HANG, Timeouts.HANG)
+        .call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG)
         .healing()
         .bytesPerSecond();
   }

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.rig.SmallDisk;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class JournaledExtentStoreIT {
 
   @Test
   void aFullFileSystemIsSurvivedAndWhatIsDeletedComesBack() throws IOException {
-    try (var disk = SmallDisk.mount(dir, 64)) {
+    try (var disk = SmallTmpfs.mount(dir, 64)) {
       try (var store = open(4096)) {
         for (long pid = 1; pid <= 30; pid++) {
           store.create(pid, 0, HEADER);

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -105,7 +105,7 @@ class JournaledExtentStoreTest {
     store.flush();
     var flushes = new AtomicInteger();
     disks.inject(
-        (operation, _, _) -> flushes.addAndGet(operation == Fault.Operation.FLUSH ? 1 : 0));
+        (operation, _, _) -> flushes.addAndGet(operation == DiskFault.Operation.FLUSH ? 1 : 0));
 
     for (long ownSharedOrHole = 0; ownSharedOrHole < 3; ownSharedOrHole++) {
       store.write(2, ownSharedOrHole * BLOCK, filled(4096, 3));

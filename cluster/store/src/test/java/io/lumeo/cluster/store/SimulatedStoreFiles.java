@@ -2,7 +2,7 @@ package io.lumeo.cluster.store;
 
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ final class SimulatedStoreFiles implements StoreFileSet {
     return Objects.requireNonNull(disks.get(part));
   }
 
-  void inject(Fault fault) {
+  void inject(DiskFault fault) {
     disks.values().forEach(disk -> disk.inject(fault));
   }
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ class StoreCrashTest {
 
   private static void cutAtEveryFlush(SimulatedStoreFiles disks, RandomStoreWorkload workload, Random random) {
     disks.inject((operation, _, _) -> {
-      if (operation == Fault.Operation.FLUSH) {
+      if (operation == DiskFault.Operation.FLUSH) {
         requirePossible(disks.crash(random), workload);
       }
     });
@@ -78,8 +78,8 @@ class StoreCrashTest {
     var disks = SimulatedStoreFiles.formatted(64);
     var store = disks.open(Runnable::run);
     var workload = new RandomStoreWorkload(store, ExtentStoreModel.EMPTY, random);
-    var kind = random.nextBoolean() ? Fault.Operation.WRITE : Fault.Operation.FLUSH;
-    disks.inject(Fault.atNth(kind, random.nextInt(1, 40)));
+    var kind = random.nextBoolean() ? DiskFault.Operation.WRITE : DiskFault.Operation.FLUSH;
+    disks.inject(DiskFault.atNth(kind, random.nextInt(1, 40)));
 
     assertThatThrownBy(() -> workload.steps(10_000)).isInstanceOf(StorageException.Failed.class);
 

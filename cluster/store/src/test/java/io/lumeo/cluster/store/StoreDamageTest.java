@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -56,7 +56,7 @@ class StoreDamageTest {
     var sectors = disks.usedSectors(part);
     Collections.shuffle(sectors.subList(1, sectors.size()), random);
     int noticed = 0;
-    for (long sector : sectors.subList(0, Math.min(sectors.size(), Repetitions.of(25, 400)))) {
+    for (long sector : sectors.subList(0, Math.min(sectors.size(), TestRepetitions.of(25, 400)))) {
       var damaged = disks.copy();
       damaged.flip(part, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
       try {

@@ -12,8 +12,8 @@ import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.Transcript;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.LvmTools;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LvmInventoryIT {
   @TempDir static Path directory;
 
-  private static KernelRig guest;
+  private static UserModeLinuxGuest guest;
 
   @BeforeAll
   static void makeTheHost() throws IOException {
@@ -57,7 +57,7 @@ class LvmInventoryIT {
   }
 
   private static void readAndCheck(CommandRunner host, String recording) throws Exception {
-    var transcript = new Transcript();
+    var transcript = new CommandTranscript();
     var commands = transcript.recording(host);
     var reader = new LvmStateReader(commands, InstantSource.fixed(Instant.EPOCH));
     var state = reader.readInDetail();
@@ -65,7 +65,7 @@ class LvmInventoryIT {
     ExampleHost.checkSamples(state, new LvmStateReader(commands, InstantSource.system()).usage(state));
     assertThat(reader.version().isAtLeast(2, 3, 16)).isTrue();
     if (System.getProperty("rewrite", "").equals("true")) {
-      transcript.write(Transcript.fileOfLvmHost(recording));
+      transcript.write(CommandTranscript.fileOfLvmHost(recording));
     }
   }
 

@@ -7,7 +7,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,11 +55,11 @@ class FileSystemSuperblockIT {
       var link = Files.createSymbolicLink(directory.resolve("v" + i), Path.of(image));
       queries.add(new SizeQuery("ext4", link.toString(), false));
     }
-    var heads = ScriptedCommands.answering(host.commands()::run);
+    var heads = ScriptedCommandRunner.answering(host.commands()::run);
     assertThat(FileSystemSizeReader.read(new HostCommandRunner(heads), queries))
         .hasSize(20)
         .allSatisfy((question, span) -> assertThat(span).isEqualTo(8L << 20));
-    assertThat(heads.ran()).hasSize(1);
+    assertThat(heads.executed()).hasSize(1);
     assertThat(CommandAllowlist.allows(FileSystemSuperblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -57,8 +57,8 @@ class LayeredMountFinderTest {
 
   private List<String> frozen() throws StorageSystemException {
     var host =
-        ScriptedCommands.answering(
-            command -> ScriptedCommands.success(output(command.arguments()).replace('\'', '"')));
+        ScriptedCommandRunner.answering(
+            command -> ScriptedCommandRunner.success(output(command.arguments()).replace('\'', '"')));
     var row = new LvmReportRow(Map.of("lv_path", VOLUME, "lv_device_open", "1"));
     return new LayeredMountFinder(new HostCommandRunner(host)).findAbove(new LogicalVolumeRow(row, List.of()));
   }

@@ -7,9 +7,9 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.CommandTranscript;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -28,8 +28,8 @@ class RecordedHostTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void itIsWhatItWas(String recording) throws StorageSystemException {
-    var host = Transcript.ofLvmHost(recording).replay();
-    var state = read(Transcript.ofLvmHost(recording));
+    var host = CommandTranscript.ofLvmHost(recording).replay();
+    var state = read(CommandTranscript.ofLvmHost(recording));
     ExampleHost.check(state);
     ExampleHost.checkSamples(state, new LvmStateReader(host, InstantSource.system()).usage(state));
     assertThat(state.takenAt()).isEqualTo(NOW);
@@ -38,14 +38,14 @@ class RecordedHostTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageSystemException {
-    assertThat(LogicalVolumeAttributes.mismatches(read(Transcript.ofLvmHost(recording)).report()))
+    assertThat(LogicalVolumeAttributes.mismatches(read(CommandTranscript.ofLvmHost(recording)).report()))
         .isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void aMessageBeforeTheReportIsAWarning(String recording) throws StorageSystemException {
-    var transcript = Transcript.ofLvmHost(recording);
+    var transcript = CommandTranscript.ofLvmHost(recording);
     var state =
         read(
             transcript.with(
@@ -59,7 +59,7 @@ class RecordedHostTest {
   void missingKernelStatusIsAWarning(String recording) throws StorageSystemException {
     var state =
         read(
-            Transcript.ofLvmHost(recording)
+            CommandTranscript.ofLvmHost(recording)
                 .with(
                     "dmsetup status",
                     _ -> new CommandResult(1, "", "no kernel", Duration.ZERO, false)));
@@ -73,7 +73,7 @@ class RecordedHostTest {
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void failsIfLvmPrintsNoVersion(String recording) {
     var host =
-        Transcript.ofLvmHost(recording).with("lvm version", old -> says("hello", old)).replay();
+        CommandTranscript.ofLvmHost(recording).with("lvm version", old -> says("hello", old)).replay();
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).version())
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("version");
@@ -89,7 +89,7 @@ class RecordedHostTest {
   void permissionDeniedIsNotAnEmptyHost(
       int exit, String report, String complaint) {
     var host =
-        ScriptedCommands.answering(
+        ScriptedCommandRunner.answering(
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).report())
         .isInstanceOf(StorageSystemException.Denied.class)
@@ -98,14 +98,14 @@ class RecordedHostTest {
 
   @Test
   void retriesACorruptedReportInQuietMode() throws Exception {
-    var transcript = Transcript.ofLvmHost("debian12.transcript");
+    var transcript = CommandTranscript.ofLvmHost("debian12.transcript");
     var good = transcript.output("lvm fullreport");
     var asked = new ArrayList<Boolean>();
     var host =
-        ScriptedCommands.answering(command -> {
+        ScriptedCommandRunner.answering(command -> {
           boolean quiet = command.arguments().contains("-qq");
           asked.add(quiet);
-          return ScriptedCommands.success(
+          return ScriptedCommandRunner.success(
               quiet ? good : good.replaceFirst("\"vg\"", "  a thin pool is nearly full\n\"vg\""));
         });
     var reader = new LvmStateReader(host, InstantSource.fixed(NOW));
@@ -117,14 +117,14 @@ class RecordedHostTest {
   void aReportThatStaysUnreadableIsAFailure() {
     var reader =
         new LvmStateReader(
-            ScriptedCommands.answering(_ -> ScriptedCommands.success("{\"report\": oops")),
+            ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("{\"report\": oops")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(reader::report)
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("scripted");
     var failing =
         new LvmStateReader(
-            ScriptedCommands.answering(_ -> ScriptedCommands.failure(5, "no locks")),
+            ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.failure(5, "no locks")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(failing::report).hasMessageContaining("no locks");
   }
@@ -132,23 +132,23 @@ class RecordedHostTest {
   /// A scan either succeeds or throws a storage exception.
   @SeededTest
   void anUnreliableHostIsReadOrFails(Random random) {
-    var recorded = Transcript.ofLvmHost("debian13.transcript");
+    var recorded = CommandTranscript.ofLvmHost("debian13.transcript");
     for (int i = 0; i < 50; i++) {
       var host =
-          ScriptedCommands.answering(command ->
+          ScriptedCommandRunner.answering(command ->
                   recorded
                       .answer(command)
-                      .orElse(ScriptedCommands.failure(2, "never asked when all was well")))
+                      .orElse(ScriptedCommandRunner.failure(2, "never asked when all was well")))
               .unreliable(random, 0.08);
       try {
         var state = new LvmStateReader(host, InstantSource.fixed(NOW)).read();
         LvmInventoryMapper.of("host", state);
         new LvmStateReader(host, InstantSource.system()).usage(state);
       } catch (StorageSystemException expected) {
-        assertThat(host.happened()).as(expected.getMessage()).isNotEmpty();
+        assertThat(host.injectedFaults()).as(expected.getMessage()).isNotEmpty();
       } finally {
         assertThat(Thread.interrupted())
-            .isEqualTo(host.happened().contains(ScriptedCommands.Mishap.IS_INTERRUPTED));
+            .isEqualTo(host.injectedFaults().contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
       }
     }
   }
@@ -157,7 +157,7 @@ class RecordedHostTest {
     return new CommandResult(old.exitCode(), stdout, old.stderr(), old.duration(), false);
   }
 
-  private static LvmHostState read(Transcript transcript) throws StorageSystemException {
+  private static LvmHostState read(CommandTranscript transcript) throws StorageSystemException {
     return new LvmStateReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import static io.lumeo.testing.ScriptedCommands.failure;
-import static io.lumeo.testing.ScriptedCommands.success;
+import static io.lumeo.testing.ScriptedCommandRunner.failure;
+import static io.lumeo.testing.ScriptedCommandRunner.success;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
@@ -21,7 +21,7 @@ import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -429,7 +429,7 @@ class ToolOutputTest {
     });
   }
 
-  private static HostCommandRunner host(ScriptedCommands.Script script) {
-    return new HostCommandRunner(ScriptedCommands.answering(script));
+  private static HostCommandRunner host(ScriptedCommandRunner.Script script) {
+    return new HostCommandRunner(ScriptedCommandRunner.answering(script));
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.thin.metadata;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -104,7 +104,7 @@ public final class MappingLincheckTest {
   @Test
   void lookupsAreLinearizable() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
+        .invocationTimeout$lincheck(TestTimeouts.HANG.toMillis()) // the default is 20 s
         .iterations(10)
         .invocationsPerIteration(300)
         .threads(3)

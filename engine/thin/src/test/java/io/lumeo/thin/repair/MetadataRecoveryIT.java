@@ -9,10 +9,10 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.MetadataFile;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.MetadataImage;
@@ -231,7 +231,7 @@ class MetadataRecoveryIT {
     var data = new NullDataDevice(3000 * BLOCK);
     try (var volumes = ThinVolumeManager.open(files, metadata, data, null, new SimulatedPoolClock())) {
       metadata.inject((operation, _, _) -> {
-        if (operation != Fault.Operation.READ) {
+        if (operation != DiskFault.Operation.READ) {
           assertThat(files.catalog()).content().doesNotContain(" closed ");
         }
       });
@@ -269,7 +269,7 @@ class MetadataRecoveryIT {
   @Test
   void shutdownRecordIsIgnoredAfterThinRestore() throws IOException {
     var xml = Files.writeString(directory.resolve("dump.xml"), dump);
-    Tool.named("thin_restore").run("-i", xml, "-o", files.metadata()).expectSuccess();
+    ExternalTool.named("thin_restore").run("-i", xml, "-o", files.metadata()).expectSuccess();
     image = MetadataImage.of(files.metadata());
 
     assertThat(bestWithoutSuperblock().noted()).isFalse();
@@ -473,7 +473,7 @@ class MetadataRecoveryIT {
     restore(xml);
 
     assertThat(ThinDump.dumpWithLumeo(files.metadata())).isEqualTo(xml);
-    new MetadataFile(files.metadata()).damage(1000L * MetadataImage.BLOCK);
+    new MetadataFileCorruptor(files.metadata()).damage(1000L * MetadataImage.BLOCK);
     assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).problems()).hasSize(1);
     assertThatThrownBy(() -> ThinDump.dumpWithLumeo(files.metadata())).hasMessageContaining("block 1000");
     assertThat(repair(0, 0).dataBlocksUsed()).isEqualTo(2_100_000 - 252);
@@ -508,7 +508,7 @@ class MetadataRecoveryIT {
   void outputOfTheDistributionsThinRepairIsUsable() throws IOException {
     var damaged = Files.move(files.metadata(), directory.resolve("damaged"));
     Files.write(files.metadata(), new byte[2 << 20]);
-    Tool.named("thin_repair").run("-i", damaged, "-o", files.metadata()).expectSuccess();
+    ExternalTool.named("thin_repair").run("-i", damaged, "-o", files.metadata()).expectSuccess();
 
     assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
     assertThat(OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE).staleHints()).isZero();

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Fault.Operation;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.BackgroundTask;
 import io.lumeo.thin.ModelPool;
@@ -102,7 +102,7 @@ class NeedsCheckScenariosTest {
   }
 
   /// Fails one kind of operation exactly once.
-  private static Fault once(Operation kind, LongFunction<Boolean> offset) {
+  private static DiskFault once(Operation kind, LongFunction<Boolean> offset) {
     boolean[] done = {false};
     return (operation, at, _) -> {
       if (operation == kind && !done[0] && offset.apply(at)) {
@@ -181,10 +181,10 @@ class NeedsCheckScenariosTest {
       }
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(0));
       var device = scenario.device(0, 8);
-      scenario.metadata.inject(Fault.atNth(Operation.READ, n));
+      scenario.metadata.inject(DiskFault.atNth(Operation.READ, n));
       try {
         scenario.pool().createThin(new ThinId(301));
-        scenario.metadata.inject(Fault.NONE);
+        scenario.metadata.inject(DiskFault.NONE);
         break;
       } catch (IOException e) {
         assertThat(e).hasMessageContaining("injected error");
@@ -208,9 +208,9 @@ class NeedsCheckScenariosTest {
       committed(scenario).close();
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(0));
       var device = scenario.device(0, 8);
-      scenario.metadata.inject(Fault.always(Operation.READ));
+      scenario.metadata.inject(DiskFault.always(Operation.READ));
       assertThatThrownBy(() -> ThinPoolFixture.read(device)).hasMessageContaining("injected");
-      scenario.metadata.inject(Fault.NONE);
+      scenario.metadata.inject(DiskFault.NONE);
       assertHolds(device, 0, BLOCK, 1);
       device.write(0, bytes(1, BLOCK));
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
@@ -379,7 +379,7 @@ class NeedsCheckScenariosTest {
     }
     device.close();
     scenario.pool().close();
-    scenario.metadata.inject(Fault.NONE);
+    scenario.metadata.inject(DiskFault.NONE);
     scenario.checkConsistent();
   }
 
@@ -392,7 +392,7 @@ class NeedsCheckScenariosTest {
     var model = new ModelPool(random, scenario.pool());
     var kinds = Operation.values();
     var disk = random.nextInt(3) == 0 ? scenario.data : scenario.metadata;
-    disk.inject(Fault.atNth(kinds[random.nextInt(3)], 1 + random.nextInt(200)));
+    disk.inject(DiskFault.atNth(kinds[random.nextInt(3)], 1 + random.nextInt(200)));
     boolean failed = false;
     try {
       for (int step = 0; step < 150; step++) {
@@ -402,7 +402,7 @@ class NeedsCheckScenariosTest {
     } catch (IOException e) {
       failed = true;
     }
-    disk.inject(Fault.NONE);
+    disk.inject(DiskFault.NONE);
     try {
       scenario.pool().close();
     } catch (StorageException.Failed e) {

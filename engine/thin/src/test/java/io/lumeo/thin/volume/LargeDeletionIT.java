@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.PoolOptions;
@@ -125,7 +125,7 @@ class LargeDeletionIT {
         new ProgressRecorder(number ->
             number == 1
                 || CompletableFuture.supplyAsync(() -> useOthers(number))
-                    .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
+                    .get(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS));
     volumes.delete("large", steps);
     assertThat(steps.done).hasSizeGreaterThan(4).isSorted();
     assertThat(names()).startsWith("small").doesNotContain("large");
@@ -139,7 +139,7 @@ class LargeDeletionIT {
     var next = new CompletableFuture<Void>();
     Thread.ofPlatform().start(() -> next.completeAsync(() -> takeNumber(id), Runnable::run));
     volumes.delete("large", PoolProgressMonitor.NONE);
-    next.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
+    next.get(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS);
     assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
     volumes.close();
     volumes = open(files);

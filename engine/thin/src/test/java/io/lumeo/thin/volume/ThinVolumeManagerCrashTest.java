@@ -5,7 +5,7 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
+import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.CrashingDirectory;
 import io.lumeo.thin.CrashingFileSystem;
@@ -118,20 +118,20 @@ class ThinVolumeManagerCrashTest {
           volumes.setTags(first, Set.of());
         }
         inject((operation, _, _) -> {
-          for (int i = 0; operation != Fault.Operation.READ && i < CRASHES_AT_EACH; i++) {
+          for (int i = 0; operation != DiskFault.Operation.READ && i < CRASHES_AT_EACH; i++) {
             crash();
           }
         });
         for (int step = 0; step < STEPS; step++) {
           step(volumes);
         }
-        inject(Fault.NONE);
+        inject(DiskFault.NONE);
       }
       assertThat(crashes).as("crashes").isGreaterThan(500);
       assertThat(readAll(directory, metadata.copy(), data.copy())).isEqualTo(now);
     }
 
-    private void inject(Fault fault) {
+    private void inject(DiskFault fault) {
       metadata.inject(fault);
       data.inject(fault);
       directory.inject(fault);

@@ -7,7 +7,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.DiscardMode;
@@ -842,7 +842,7 @@ class ThinVolumeManagerTest {
       try {
         seen.add(
             CompletableFuture.supplyAsync(this::names)
-                .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
+                .get(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS));
       } catch (InterruptedException | ExecutionException | TimeoutException e) {
         throw new IllegalStateException("others wait for the listener", e);
       }

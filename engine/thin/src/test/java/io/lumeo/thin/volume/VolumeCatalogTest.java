@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.ShutdownRecord;
@@ -147,7 +147,7 @@ class VolumeCatalogTest {
   void truncationAtAnyByteYieldsAnEarlierState(Random random) throws IOException {
     var states = new TreeMap<Long, Map<ThinId, VolumeCatalog.Entry>>();
     try (var catalog = open()) {
-      for (int step = 0; step < Repetitions.of(12, 60); step++) {
+      for (int step = 0; step < TestRepetitions.of(12, 60); step++) {
         int id = random.nextInt(12);
         switch (random.nextInt(4)) {
           case 0 -> catalog.drop(List.of(new ThinId(id)));

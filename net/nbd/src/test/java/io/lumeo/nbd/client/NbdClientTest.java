@@ -16,7 +16,7 @@ import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.nbd.server.NbdServerFixture;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -245,7 +245,7 @@ class NbdClientTest {
             return null;
           });
       try {
-        closing.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
+        closing.get(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS);
       } finally {
         gated.release(100);
       }

@@ -6,7 +6,7 @@ import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.TestExports;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -77,7 +77,7 @@ public final class NbdServerFixture implements AutoCloseable {
   /// Waits for the expected statistics. The server updates them after the client sees the
   /// connection end.
   public void await(Predicate<NbdServerStatistics> expected) {
-    long deadline = System.nanoTime() + Timeouts.HANG.toNanos();
+    long deadline = System.nanoTime() + TestTimeouts.HANG.toNanos();
     while (!expected.test(server.statistics())) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError("waited in vain: " + server.statistics());

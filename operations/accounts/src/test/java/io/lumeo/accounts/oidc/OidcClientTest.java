@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.accounts.oidc.OidcException.LoginRejectedException;
 import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
-import io.lumeo.testing.OpenIdProvider;
-import io.lumeo.testing.OpenIdProvider.Signing;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.FakeOidcProvider;
+import io.lumeo.testing.FakeOidcProvider.Signing;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -37,10 +37,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests login against correct and faulty providers.
 class OidcClientTest {
   private static final URI BACK = URI.create("https://storage.example.com:9000/log-in");
-  private static final Duration TIMEOUT = Timeouts.HANG;
+  private static final Duration TIMEOUT = TestTimeouts.HANG;
 
   private final SecureRandom random = new SecureRandom();
-  private OpenIdProvider other;
+  private FakeOidcProvider other;
   private @Nullable Path authority;
   private InstantSource time = InstantSource.system();
   private Duration late = Duration.ZERO;
@@ -48,7 +48,7 @@ class OidcClientTest {
 
   @BeforeEach
   void start() throws IOException {
-    other = OpenIdProvider.start();
+    other = FakeOidcProvider.start();
     provider = provider("groups", TIMEOUT);
   }
 
@@ -58,14 +58,14 @@ class OidcClientTest {
   }
 
   private OidcClient provider(String groups, Duration timeout) {
-    return provider(() -> OpenIdProvider.SECRET, groups, timeout);
+    return provider(() -> FakeOidcProvider.SECRET, groups, timeout);
   }
 
   private OidcClient provider(OidcClientConfig.@Nullable SecretSupplier secret, String groups, Duration timeout) {
     var client =
         new OidcClientConfig(
             other.issuer(),
-            OpenIdProvider.CLIENT,
+            FakeOidcProvider.CLIENT,
             secret,
             authority,
             List.of("profile", "openid"),
@@ -106,17 +106,17 @@ class OidcClientTest {
 
   @Test
   void sendsNoUnneededRequests() throws Exception {
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).as("before anybody logs in").isZero();
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).as("before anybody logs in").isZero();
 
     logIn();
     logIn();
 
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
-    assertThat(other.asked(OpenIdProvider.KEYS)).isEqualTo(1);
-    assertThat(other.asked(OpenIdProvider.PERSON)).isZero();
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).isEqualTo(1);
+    assertThat(other.requests(FakeOidcProvider.KEYS)).isEqualTo(1);
+    assertThat(other.requests(FakeOidcProvider.PERSON)).isZero();
     late = Duration.ofHours(1);
     provider.loginUrl(OidcLoginAttempt.begin(random), BACK);
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).isEqualTo(2);
   }
 
   @Test
@@ -136,24 +136,24 @@ class OidcClientTest {
 
   @Test
   void groupsAreFoundWhereverTheyAre() throws Exception {
-    other.says("groups", "heads");
+    other.setClaims("groups", "heads");
     assertThat(logIn().groups()).containsExactly("heads");
 
-    other.says("groups", null);
-    other.saysWhenAsked("groups", List.of("cooks"));
+    other.setClaims("groups", null);
+    other.setUserInfo("groups", List.of("cooks"));
     assertThat(logIn().groups()).containsExactly("cooks");
 
-    other.says("realm_access", Map.of("roles", List.of("waiters")));
+    other.setClaims("realm_access", Map.of("roles", List.of("waiters")));
     provider = provider("realm_access.roles", TIMEOUT);
     assertThat(logIn().groups()).containsExactly("waiters");
   }
 
   @Test
   void prefersReadableUserName() throws Exception {
-    other.says("preferred_username", null);
-    other.says("email", "ada@example.com");
+    other.setClaims("preferred_username", null);
+    other.setClaims("email", "ada@example.com");
     assertThat(logIn().name()).isEqualTo("ada@example.com");
-    other.says("email", " ");
+    other.setClaims("email", " ");
     assertThat(logIn().name()).isEqualTo("7");
   }
 
@@ -166,7 +166,7 @@ class OidcClientTest {
     assertThatThrownBy(() -> provider.completeLogin(OidcLoginAttempt.begin(random), others, BACK))
         .isInstanceOf(LoginRejectedException.class)
         .hasMessageContaining("started in another browser");
-    assertThat(other.asked(OpenIdProvider.TOKEN)).isZero();
+    assertThat(other.requests(FakeOidcProvider.TOKEN)).isZero();
   }
 
   @Test
@@ -188,11 +188,11 @@ class OidcClientTest {
 
   @Test
   void reportsProviderError() throws Exception {
-    other.refuses("access_denied");
+    other.reject("access_denied");
     assertThatThrownBy(this::logIn)
         .isInstanceOf(LoginRejectedException.class)
         .hasMessageEndingWith("access_denied");
-    other.refuses("Call%20555-1234");
+    other.reject("Call%20555-1234");
     assertThatThrownBy(this::logIn).hasMessageEndingWith("no reason given");
   }
 
@@ -201,25 +201,25 @@ class OidcClientTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RS256")
   void rejectsForgedTokens(Signing signing) {
-    other.signs(signing);
+    other.setSigning(signing);
     assertThatThrownBy(this::logIn)
         .isInstanceOf(LoginRejectedException.class)
         .hasMessageContaining("invalid ID token");
   }
 
   private void assertRefused(String claim, @Nullable Object value, @Nullable Object right) {
-    other.says(claim, value);
+    other.setClaims(claim, value);
     assertThatThrownBy(this::logIn)
         .as("%s: %s", claim, value)
         .isInstanceOf(LoginRejectedException.class)
         .hasMessageContaining("invalid ID token");
-    other.says(claim, right);
+    other.setClaims(claim, right);
   }
 
   @Test
   void aTokenForAnotherOrFromAnotherIsRefused() throws Exception {
-    assertRefused("aud", "another", OpenIdProvider.CLIENT);
-    assertRefused("aud", List.of("another", OpenIdProvider.CLIENT), OpenIdProvider.CLIENT);
+    assertRefused("aud", "another", FakeOidcProvider.CLIENT);
+    assertRefused("aud", List.of("another", FakeOidcProvider.CLIENT), FakeOidcProvider.CLIENT);
     assertRefused("azp", "another", null);
     assertRefused("iss", "https://evil.example", other.issuer().toString());
     assertRefused("sub", null, "7");
@@ -235,7 +235,7 @@ class OidcClientTest {
   @Test
   void expiryAllowsOneMinuteOfSkew() throws Exception {
     var now = Instant.now().getEpochSecond();
-    other.says("exp", now - 30);
+    other.setClaims("exp", now - 30);
     assertThat(logIn().subject()).isEqualTo("7");
     assertRefused("exp", now - 90, null);
     assertRefused("exp", null, null);
@@ -243,8 +243,8 @@ class OidcClientTest {
 
   @Test
   void userInfoSubjectMustMatch() {
-    other.says("groups", null);
-    other.saysWhenAsked("sub", "8");
+    other.setClaims("groups", null);
+    other.setUserInfo("sub", "8");
     assertThatThrownBy(this::logIn)
         .isInstanceOf(LoginRejectedException.class)
         .hasMessageContaining("different subjects");
@@ -255,7 +255,7 @@ class OidcClientTest {
     logIn();
     other.changeKey();
     assertThat(logIn().subject()).isEqualTo("7");
-    assertThat(other.asked(OpenIdProvider.KEYS)).isEqualTo(2);
+    assertThat(other.requests(FakeOidcProvider.KEYS)).isEqualTo(2);
   }
 
   // Faulty providers
@@ -268,7 +268,7 @@ class OidcClientTest {
   @Test
   void aProviderThatHangsHoldsUpOnlyTheFirst() {
     time = InstantSource.fixed(Instant.now());
-    other.hangs();
+    other.hang();
     provider = provider("groups", Duration.ofMillis(300));
     var first = timeoutOfALogIn();
     assertThat(timeoutOfALogIn()).isSameAs(first);
@@ -288,14 +288,14 @@ class OidcClientTest {
   @Test
   void aProviderThatFailedIsNotAskedForFiveSeconds() {
     time = InstantSource.fixed(Instant.now());
-    other.babbles(OpenIdProvider.DISCOVERY, "down");
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, "down");
     assertUnavailable("invalid JSON");
     late = Duration.ofMillis(4999);
     assertUnavailable("invalid JSON");
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).isEqualTo(1);
     late = Duration.ofSeconds(5);
     assertUnavailable("invalid JSON");
-    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
+    assertThat(other.requests(FakeOidcProvider.DISCOVERY)).isEqualTo(2);
   }
 
   @Test
@@ -307,18 +307,18 @@ class OidcClientTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        OpenIdProvider.DISCOVERY,
-        OpenIdProvider.TOKEN,
-        OpenIdProvider.KEYS,
+        FakeOidcProvider.DISCOVERY,
+        FakeOidcProvider.TOKEN,
+        FakeOidcProvider.KEYS,
       })
   void rejectsMalformedResponses(String path) {
-    other.babbles(path, "<html>Down for maintenance</html>");
+    other.returnGarbage(path, "<html>Down for maintenance</html>");
     assertThatThrownBy(this::logIn).isInstanceOf(ProviderUnavailableException.class);
   }
 
   @Test
   void responseSizeIsBounded() {
-    other.babbles(OpenIdProvider.DISCOVERY, " ".repeat(2 << 20));
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, " ".repeat(2 << 20));
     assertUnavailable(" failed: ");
   }
 
@@ -330,25 +330,25 @@ class OidcClientTest {
         """;
     var issuer = other.issuer().toString();
     for (var address : List.of("file:///etc/passwd", "ftp://example.com/", "not an address", "")) {
-      other.babbles(OpenIdProvider.DISCOVERY, document.formatted(issuer, issuer, address));
+      other.returnGarbage(FakeOidcProvider.DISCOVERY, document.formatted(issuer, issuer, address));
       assertUnavailable("token_endpoint");
       late = late.plusSeconds(5);
     }
-    other.babbles(OpenIdProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
     assertUnavailable("reports the issuer 'https://evil.example'");
     late = late.plusSeconds(5);
-    other.babbles(OpenIdProvider.DISCOVERY, "{}");
+    other.returnGarbage(FakeOidcProvider.DISCOVERY, "{}");
     assertUnavailable("reports the issuer 'null'");
   }
 
   @Test
   void trustsConfiguredPrivateCa(@TempDir Path directory) throws Exception {
     other.close();
-    other = OpenIdProvider.startWithTls(directory);
+    other = FakeOidcProvider.startWithTls(directory);
     provider = provider("groups", TIMEOUT);
     assertUnavailable(" failed: ");
 
-    authority = directory.resolve(OpenIdProvider.CERTIFICATE);
+    authority = directory.resolve(FakeOidcProvider.CERTIFICATE);
     provider = provider("groups", TIMEOUT);
     assertThat(provider.loginUrl(OidcLoginAttempt.begin(random), BACK)).hasScheme("https");
 

@@ -19,9 +19,9 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -46,13 +46,13 @@ class ChangeServiceTest {
 
   @TempDir Path directory;
   private AgentFixture place;
-  private MemorySystem system;
+  private InMemoryStorageSystem system;
   private String home;
 
   @BeforeEach
   void open() throws IOException {
     place = new AgentFixture(directory);
-    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
   }
@@ -294,7 +294,7 @@ class ChangeServiceTest {
 
   @Test
   void whateverADriverThrowsIsRecorded() throws IOException {
-    for (var mishap : EnumSet.complementOf(EnumSet.of(Mishap.CRASHES, Mishap.CRASHES_AFTERWARDS))) {
+    for (var mishap : EnumSet.complementOf(EnumSet.of(InjectedFault.CRASHES, InjectedFault.CRASHES_AFTERWARDS))) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       assertThat(attempt(snapshot("s-" + mishap)).isSuccess()).isFalse();
       system.reliable();
@@ -306,12 +306,12 @@ class ChangeServiceTest {
   @Test
   void aChangeThatFailsAfterItWasBegunHasBothLinesAndIsInDoubt() throws IOException {
     for (var mishap :
-        List.of(Mishap.HANGS, Mishap.HANGS_AFTERWARDS, Mishap.ANSWERS_GARBAGE, Mishap.IS_UNDONE)) {
+        List.of(InjectedFault.HANGS, InjectedFault.HANGS_AFTERWARDS, InjectedFault.ANSWERS_GARBAGE, InjectedFault.IS_UNDONE)) {
       var doubts = new ArrayList<Boolean>();
       place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
       var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
       assertThat(result.isSuccess()).isFalse();
-      assertThat(doubts).as(mishap.name()).containsExactly(mishap != Mishap.IS_UNDONE);
+      assertThat(doubts).as(mishap.name()).containsExactly(mishap != InjectedFault.IS_UNDONE);
     }
     assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
     assertThat(place.results("snapshot.create"))
@@ -321,7 +321,7 @@ class ChangeServiceTest {
   }
 
   /// The system, with a mishap each time it applies a plan.
-  private StorageSystem failingToApply(Mishap mishap) {
+  private StorageSystem failingToApply(InjectedFault mishap) {
     return (StorageSystem)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -352,9 +352,9 @@ class ChangeServiceTest {
 
   @Test
   void aCrashInBetweenLeavesALineThatIsClosedAtTheNextStart() throws Exception {
-    var crashing = failingToApply(Mishap.CRASHES_AFTERWARDS);
+    var crashing = failingToApply(InjectedFault.CRASHES_AFTERWARDS);
     assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
-        .isInstanceOf(MemorySystem.Crash.class);
+        .isInstanceOf(InMemoryStorageSystem.Crash.class);
     assertThat(lines()).containsExactly("begin.snapshot.create done");
 
     place.restart();
@@ -381,9 +381,9 @@ class ChangeServiceTest {
 
   @Test
   void aCrashBeforeAnythingWasDoneIsClosedAsThat() throws Exception {
-    var crashing = failingToApply(Mishap.CRASHES);
+    var crashing = failingToApply(InjectedFault.CRASHES);
     assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
-        .isInstanceOf(MemorySystem.Crash.class);
+        .isInstanceOf(InMemoryStorageSystem.Crash.class);
 
     place.restart();
     assertThat(settle()).isTrue();
@@ -398,7 +398,7 @@ class ChangeServiceTest {
     system.thickVolume("vg0", "data", 10 * GIB);
     var data = system.inventory().volume("vg0/data").orElseThrow().uuid();
     var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.FileSystemResize.GROW));
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.HALF));
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.PartiallyApplied.class);
     system.reliable();
@@ -414,7 +414,7 @@ class ChangeServiceTest {
 
   @Test
   void unfinishedPlanIsAProblemUntilRecovered() throws Exception {
-    var crashing = failingToApply(Mishap.HANGS);
+    var crashing = failingToApply(InjectedFault.HANGS);
     attempt(crashing, snapshot("one"));
 
     var unwilling = failingTo("finish", system);
@@ -553,10 +553,10 @@ class ChangeServiceTest {
   void theRecordHoldsTheCommandsThatWereReallyRun() throws Exception {
     var commands =
         new InstrumentedCommands(
-            ScriptedCommands.answering(command ->
+            ScriptedCommandRunner.answering(command ->
                 command.program().equals("memory")
-                    ? ScriptedCommands.failure(5, "no")
-                    : ScriptedCommands.success("")),
+                    ? ScriptedCommandRunner.failure(5, "no")
+                    : ScriptedCommandRunner.success("")),
             place.time);
     var running =
         (StorageSystem)

@@ -15,9 +15,9 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +74,7 @@ class UnreliableHostTest {
   private static final class Simulation implements AutoCloseable {
     private final Path directory;
     private final AgentFixture place;
-    private final MemorySystem system;
+    private final InMemoryStorageSystem system;
     private final List<String> written;
     private final List<ResolvedPolicy> policies;
     private boolean isInDoubt;
@@ -90,7 +90,7 @@ class UnreliableHostTest {
               : Files.createTempDirectory("story");
       place = new AgentFixture(directory);
       policies = place.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
-      system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+      system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 20 * GIB, GIB);
       written =
           List.of(
@@ -102,7 +102,7 @@ class UnreliableHostTest {
 
     private void start() {
       var host =
-          AgentFixture.host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+          AgentFixture.host(system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
@@ -126,7 +126,7 @@ class UnreliableHostTest {
       } catch (StorageSystemException | IllegalStateException failed) {
         // As a loop does: the next round comes all the same. Whether it was settled is not known.
         isInDoubt = true;
-      } catch (MemorySystem.Crash crash) {
+      } catch (InMemoryStorageSystem.Crash crash) {
         place.restart();
         start();
       }
@@ -147,7 +147,7 @@ class UnreliableHostTest {
   void nothingIsForgottenWhateverGoesWrong(Random random) throws Exception {
     try (var story = new Simulation()) {
       story.round();
-      story.system.unreliable(random, 0.15, EnumSet.allOf(Mishap.class));
+      story.system.unreliable(random, 0.15, EnumSet.allOf(InjectedFault.class));
       for (var round = 0; round < 6; round++) {
         story.place.time.pass(Duration.ofMinutes(20 + random.nextInt(40)));
         story.system.write(story.written.get(random.nextInt(3)), random.nextInt(4) * GIB);
@@ -177,7 +177,7 @@ class UnreliableHostTest {
               return story.system.applied().isEmpty() ? 1 : 0;
             }
           };
-      story.system.unreliable(afterFirstSnapshot, 1, EnumSet.of(Mishap.CRASHES));
+      story.system.unreliable(afterFirstSnapshot, 1, EnumSet.of(InjectedFault.CRASHES));
       story.round();
       story.system.reliable();
       story.round();

@@ -27,8 +27,8 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,8 +63,8 @@ class VolumeMigrationTest {
 
   private AgentFixture place;
   private Configuration configuration;
-  private MemorySystem near;
-  private MemorySystem far;
+  private InMemoryStorageSystem near;
+  private InMemoryStorageSystem far;
   private String home;
   private int stopExit;
   private int stops;
@@ -105,13 +105,13 @@ class VolumeMigrationTest {
     configuration = place.configure(POLICY.formatted(home));
   }
 
-  private MemorySystem system(String name, String group) {
-    return new MemorySystem(name, place.time)
+  private InMemoryStorageSystem system(String name, String group) {
+    return new InMemoryStorageSystem(name, place.time)
         .group(group, 100 * GIB)
         .thinPool(group, "thin", 50 * GIB, GIB);
   }
 
-  private StorageSystem eventful(MemorySystem memory) {
+  private StorageSystem eventful(InMemoryStorageSystem memory) {
     return new ForwardingStorageSystem(memory) {
       @Override
       public Inventory inventory() throws StorageSystemException {
@@ -153,13 +153,13 @@ class VolumeMigrationTest {
 
   private MigrationRun run() {
     var commands =
-        ScriptedCommands.answering(_ -> {
+        ScriptedCommandRunner.answering(_ -> {
           stops++;
           near.overwrite(home, new VolumeRange(8 * MIB, MIB));
           near.setOpen(home, stopExit != 0);
           return stopExit == 0
-              ? ScriptedCommands.success("")
-              : ScriptedCommands.failure(stopExit, "no");
+              ? ScriptedCommandRunner.success("")
+              : ScriptedCommandRunner.failure(stopExit, "no");
         });
     return new MigrationRun(
         migration(),
@@ -173,12 +173,12 @@ class VolumeMigrationTest {
     return new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(Optional.empty(), Duration.ZERO);
   }
 
-  private static List<String> names(MemorySystem system) {
+  private static List<String> names(InMemoryStorageSystem system) {
     return system.contents().volumes().stream().map(Volume::name).toList();
   }
 
   private void assertMoved(MigrationCutover.Result finished) {
-    assertThat(near.holdsSame(home, far, finished.volume().uuid())).isTrue();
+    assertThat(near.hasSameContent(home, far, finished.volume().uuid())).isTrue();
     assertThat(finished.volume()).matches(one -> one.active() && !one.readOnly());
     assertThat(names(far)).containsExactlyInAnyOrder("home", "home-first-abc123");
     assertThat(names(near)).containsExactlyInAnyOrder("home-moved-abc123", "home-last-abc123");
@@ -359,7 +359,7 @@ class VolumeMigrationTest {
       if (isLastLookTaken) {
         assertThat(thrown).isEmpty();
       } else if (thrown.isEmpty()) {
-        assertThat(near.holdsSame(home, far, moved.orElseThrow().uuid())).isTrue();
+        assertThat(near.hasSameContent(home, far, moved.orElseThrow().uuid())).isTrue();
         arrived++;
       } else if (moved.isEmpty()) {
         assertThat(thrown.get()).hasMessageContaining("was written to during");
@@ -409,7 +409,7 @@ class VolumeMigrationTest {
     }
     Event cut =
         () -> {
-          far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
+          far.unreliable(new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
           throw new StorageSystemException.Unreachable("the line is down");
         };
 
@@ -468,7 +468,7 @@ class VolumeMigrationTest {
   @Test
   void withoutTheTargetOnlyAVolumeThatIsNotFencedIsGivenUp() throws Exception {
     assertThat(isKilledAt(3)).isTrue();
-    far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
+    far.unreliable(new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
     assertThatThrownBy(() -> run().cancel()).hasMessageContaining("may be in use there");
 
     near.apply(near.plan(new Change.Rename(home, "home")), ProgressMonitor.none());
@@ -500,7 +500,7 @@ class VolumeMigrationTest {
 
     assertThat(copied.volume()).isEqualTo(half);
     assertThat(copied.transferredBytes()).isEqualTo(MIB);
-    assertThat(near.holdsSame(half, far, moved.uuid())).isTrue();
+    assertThat(near.hasSameContent(half, far, moved.uuid())).isTrue();
   }
 
   private MigrationLag lag() throws StorageSystemException {

@@ -31,7 +31,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
-import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,8 +56,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   private AgentFixture place;
   private List<ConfigFileText> sources;
   private Configuration configuration;
-  private MemorySystem near;
-  private MemorySystem far;
+  private InMemoryStorageSystem near;
+  private InMemoryStorageSystem far;
   private String home;
 
   /// What the agent has read before its round: it may be old by then.
@@ -120,7 +120,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     var moved = migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {});
 
     assertAgentDoesNothing();
-    assertThat(near.holdsSame(home, far, moved.uuid())).isTrue();
+    assertThat(near.hasSameContent(home, far, moved.uuid())).isTrue();
     assertThat(moved.volume()).isEqualTo("far:vg/home");
     assertThat(configuration.policies()).isEmpty();
     assertThat(names(near)).hasSize(2).allMatch(name -> name.matches("home-(moved|last)-.*"));
@@ -283,13 +283,13 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     return new UnfinishedPlan(plan, Instant.EPOCH, 0);
   }
 
-  private MemorySystem system(String name) {
-    return new MemorySystem(name, place.time)
+  private InMemoryStorageSystem system(String name) {
+    return new InMemoryStorageSystem(name, place.time)
         .group("vg", 100 * GIB)
         .thinPool("vg", "thin", 50 * GIB, GIB);
   }
 
-  private static List<String> names(MemorySystem system) {
+  private static List<String> names(InMemoryStorageSystem system) {
     return system.contents().volumes().stream().map(Volume::name).toList();
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.agent.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 class SystemdNotifierTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final ScriptedCommands commands =
-      ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
+  private final ScriptedCommandRunner commands =
+      ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
 
   private SystemdNotifier supervisor(Map<String, String> environment) {
     return SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), commands);
   }
 
   private List<String> told() {
-    return commands.ran().stream().map(HostCommand::toString).toList();
+    return commands.executed().stream().map(HostCommand::toString).toList();
   }
 
   @Test
@@ -37,7 +37,7 @@ class SystemdNotifierTest {
             "systemd-notify --ready '--status=managing 3 hosts'",
             "systemd-notify WATCHDOG=1",
             "systemd-notify STOPPING=1");
-    assertThat(commands.ran())
+    assertThat(commands.executed())
         .allMatch(command -> command.environment().equals(Map.of("NOTIFY_SOCKET", "@/there")));
     assertThat(supervisor.within(HOUR)).isEqualTo(Duration.ofMinutes(5));
     assertThat(supervisor.within(Duration.ofMinutes(1))).isEqualTo(Duration.ofMinutes(1));
@@ -64,11 +64,11 @@ class SystemdNotifierTest {
 
   @Test
   void failedNotificationIsIgnored() throws InterruptedException {
-    for (var mishap : ScriptedCommands.Mishap.values()) {
-      if (mishap != ScriptedCommands.Mishap.IS_INTERRUPTED) {
+    for (var mishap : ScriptedCommandRunner.InjectedFault.values()) {
+      if (mishap != ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED) {
         var deaf = commands.unreliable(new Random(1), 1).with(Set.of(mishap));
         SystemdNotifier.of(_ -> Optional.of("/there"), deaf).ready("here");
-        assertThat(deaf.happened()).containsExactly(mishap);
+        assertThat(deaf.injectedFaults()).containsExactly(mishap);
       }
     }
   }

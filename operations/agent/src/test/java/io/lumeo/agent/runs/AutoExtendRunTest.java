@@ -23,9 +23,9 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AutoExtendRunTest {
   @TempDir Path directory;
   private AgentFixture place;
-  private MemorySystem system;
+  private InMemoryStorageSystem system;
   private String home;
   private AutoExtendRun growth;
   private ForecastSource forecasts = ForecastSource.none();
@@ -51,7 +51,7 @@ class AutoExtendRunTest {
   @BeforeEach
   void open() throws IOException {
     place = new AgentFixture(directory);
-    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -69,10 +69,10 @@ class AutoExtendRunTest {
   private ManagedHost host() {
     return AgentFixture.host(
         system,
-        ScriptedCommands.answering(command ->
+        ScriptedCommandRunner.answering(command ->
             command.arguments().getLast().matches("/dev/(spare|used)")
-                ? ScriptedCommands.success(GIB + "\n")
-                : ScriptedCommands.failure(1, "no such device")));
+                ? ScriptedCommandRunner.success(GIB + "\n")
+                : ScriptedCommandRunner.failure(1, "no such device")));
   }
 
   private RunReport grow(String rules) throws Exception {
@@ -183,7 +183,7 @@ class AutoExtendRunTest {
 
   @Test
   void metadataGrowsIntoTheReserveThatDataLeavesFree() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 15 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -255,7 +255,7 @@ class AutoExtendRunTest {
   /// joined as much as before.
   @Test
   void aSpareDeviceThatTheForecastWantedIsGrownIntoAtOnce() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -281,7 +281,7 @@ class AutoExtendRunTest {
 
   @Test
   void aSpareDeviceJoinsTheGroupThatHasTooLittleAndThenItGrows() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -306,7 +306,7 @@ class AutoExtendRunTest {
 
   @Test
   void nonEmptySpareIsSkippedAndReported() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -331,7 +331,7 @@ class AutoExtendRunTest {
 
   @Test
   void twoThatGrowAtOnceLeaveTheReserveOfTheirGroup() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 15 * GIB);
     for (var name : List.of("one", "other")) {
       system.write(system.thickVolume("vg0", name, 5 * GIB), 4 * GIB + GIB / 2);
     }
@@ -411,7 +411,7 @@ class AutoExtendRunTest {
 
   @Test
   void lowSpaceIsReportedEarly() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     growth = growth(false);
 
@@ -450,7 +450,7 @@ class AutoExtendRunTest {
     assertThat(problems()).isEmpty();
 
     // Somebody else has changed it.
-    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 30, true, null));
+    system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 30, true, null));
     place.time.pass(Duration.ofHours(1));
     grow(DELEGATED);
     assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
@@ -460,7 +460,7 @@ class AutoExtendRunTest {
   void unmonitoredPoolIsReportedAndReconfiguredHourly() throws Exception {
     grow(DELEGATED);
     // As if dmeventd had died.
-    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, false, null));
+    system.setAutoExtend("thin", new Pool.AutoExtendRule(80, 20, false, null));
     grow(DELEGATED);
     place.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
@@ -481,7 +481,7 @@ class AutoExtendRunTest {
     place.configure("growth:\n" + DELEGATED);
 
     var inventory = system.inventory();
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     growth.run(inventory);
     assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
@@ -499,7 +499,7 @@ class AutoExtendRunTest {
 
   @Test
   void autoExtendBeyondLimitsIsAProblem() throws Exception {
-    system.setSelfExtension("thin", new Pool.AutoExtendRule(80, 20, true, null));
+    system.setAutoExtend("thin", new Pool.AutoExtendRule(80, 20, true, null));
     grow(DELEGATED + "    maximum: 11GiB\n");
 
     assertThat(system.applied()).isEmpty();
@@ -515,7 +515,7 @@ class AutoExtendRunTest {
 
   @Test
   void twoThatExtendOnePoolAreRefused() throws Exception {
-    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
+    system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 9 * GIB);
     grow(POOLS);
 
@@ -572,7 +572,7 @@ class AutoExtendRunTest {
     place.configure("growth:\n" + HOME);
     var inventory = system.inventory();
 
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     growth.run(inventory);
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
     place.time.pass(Duration.ofSeconds(15));
@@ -644,7 +644,7 @@ class AutoExtendRunTest {
     place.configure("growth:\n" + POOLS);
 
     var inventory = system.inventory();
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     for (var poll = 0; poll < 4 * 60; poll++) {
       growth.run(inventory);
       place.time.pass(Duration.ofSeconds(15));
@@ -663,7 +663,7 @@ class AutoExtendRunTest {
 
   @Test
   void aDryRunAddsNoDeviceAndGrowsNothing() throws Exception {
-    system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     system.write(home, 9 * GIB);

@@ -16,8 +16,8 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,13 +50,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 class LongTermScheduleTest {
   private static final Instant END =
-      AgentFixture.START.plus(Duration.ofDays(Repetitions.of(550, 3653)));
+      AgentFixture.START.plus(Duration.ofDays(TestRepetitions.of(550, 3653)));
 
   /// Ten years in one directory.
   private static final class History implements AutoCloseable {
     private final Path directory;
     private final AgentFixture place;
-    private final MemorySystem system;
+    private final InMemoryStorageSystem system;
     private final ManagedHost host;
     private final ResolvedPolicy terms;
     private final ZoneId zone;
@@ -71,7 +71,7 @@ class LongTermScheduleTest {
               ? Files.createTempDirectory(memory, "ten-years")
               : Files.createTempDirectory("ten-years");
       place = new AgentFixture(directory);
-      system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+      system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 50 * GIB, GIB);
       system.thinVolume("thin", "home", 10 * GIB);
       host = AgentFixture.host(system);

@@ -21,9 +21,9 @@ import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,7 +52,7 @@ class ScheduledMaintenanceTest {
 
   @TempDir Path directory;
   private AgentFixture place;
-  private MemorySystem system;
+  private InMemoryStorageSystem system;
   private String home;
   private String manifest = CHECKSUM + "  etc/passwd\n";
   private String madeDirectory = "/tmp/lumeo-manifest-0123456789";
@@ -63,7 +63,7 @@ class ScheduledMaintenanceTest {
   @BeforeEach
   void open() throws IOException {
     place = new AgentFixture(directory);
-    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
   }
@@ -76,15 +76,15 @@ class ScheduledMaintenanceTest {
   private ManagedHost host() {
     return AgentFixture.host(
         system,
-        ScriptedCommands.answering(command ->
+        ScriptedCommandRunner.answering(command ->
             switch (command.program()) {
-              case "mktemp" -> ScriptedCommands.success(madeDirectory + "\n");
+              case "mktemp" -> ScriptedCommandRunner.success(madeDirectory + "\n");
               case "rm" -> {
                 removed.add(command.arguments().getLast());
-                yield ScriptedCommands.success("");
+                yield ScriptedCommandRunner.success("");
               }
-              case "cat" -> ScriptedCommands.success(manifest);
-              default -> ScriptedCommands.success("");
+              case "cat" -> ScriptedCommandRunner.success(manifest);
+              default -> ScriptedCommandRunner.success("");
             }));
   }
 
@@ -355,7 +355,7 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     var run = new VerificationRun(context(), ProgressMonitor.none());
-    for (var mishap : List.of(Mishap.ANSWERS_GARBAGE, Mishap.IS_NOT_REACHED)) {
+    for (var mishap : List.of(InjectedFault.ANSWERS_GARBAGE, InjectedFault.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       var result =
           run.verify("uid:0", snapshot.uuid(), snapshot.name(), List.of(), Optional.empty());

@@ -14,7 +14,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,19 +32,19 @@ class SnapshotCopyRunTest {
   @TempDir Path directory;
 
   private AgentFixture place;
-  private MemorySystem alpha;
-  private MemorySystem backup;
+  private InMemoryStorageSystem alpha;
+  private InMemoryStorageSystem backup;
   private String home;
 
   @BeforeEach
   void twoHosts() throws IOException {
     place = new AgentFixture(directory);
     alpha =
-        new MemorySystem("alpha", place.time)
+        new InMemoryStorageSystem("alpha", place.time)
             .group("vg0", 100 * GIB)
             .thinPool("vg0", "thin", 50 * GIB, GIB);
     backup =
-        new MemorySystem("backup", place.time)
+        new InMemoryStorageSystem("backup", place.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 20 * MIB, GIB);
     home = alpha.thinVolume("thin", "home", GIB);
@@ -92,7 +92,7 @@ class SnapshotCopyRunTest {
     var monday = snapshot("monday");
     var first = copy(monday);
     assertThat(first.transferredBytes()).isEqualTo(8 * MIB);
-    assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
+    assertThat(alpha.hasSameContent(monday.uuid(), backup, first.volume())).isTrue();
     assertThat(backup.contents().volume("vg1/alpha.monday"))
         .get()
         .matches(Volume::isSnapshot)
@@ -107,8 +107,8 @@ class SnapshotCopyRunTest {
     var second = copy(tuesday);
     assertThat(SnapshotCopyRun.summarize(job, second))
         .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB transferred, incremental from monday");
-    assertThat(alpha.holdsSame(tuesday.uuid(), backup, second.volume())).isTrue();
-    assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
+    assertThat(alpha.hasSameContent(tuesday.uuid(), backup, second.volume())).isTrue();
+    assertThat(alpha.hasSameContent(monday.uuid(), backup, first.volume())).isTrue();
     assertThat(alpha.contents().volumes().stream().filter(SnapshotCopyRunTest::isHeld).map(Volume::name))
         .as("only the last is held")
         .containsExactly("tuesday");
@@ -173,7 +173,7 @@ class SnapshotCopyRunTest {
     assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
     var copied = copy(monday);
     assertThat(copied.name()).isEqualTo("alpha.monday");
-    assertThat(alpha.holdsSame(monday.uuid(), backup, copied.volume())).isTrue();
+    assertThat(alpha.hasSameContent(monday.uuid(), backup, copied.volume())).isTrue();
     assertThat(backup.contents().volumes()).hasSize(1);
   }
 

@@ -16,8 +16,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -70,8 +70,8 @@ class SnapshotReplicatorTest {
 
   private AgentFixture place;
   private Configuration configuration;
-  private MemorySystem source;
-  private MemorySystem backup;
+  private InMemoryStorageSystem source;
+  private InMemoryStorageSystem backup;
   private String home;
   private SnapshotReplicator copying;
   private SnapshotReplicator copyingOfBackup;
@@ -82,11 +82,11 @@ class SnapshotReplicatorTest {
   void begin() throws IOException {
     place = new AgentFixture(directory);
     source =
-        new MemorySystem("host", place.time)
+        new InMemoryStorageSystem("host", place.time)
             .group("vg0", 100 * GIB)
             .thinPool("vg0", "thin", 50 * GIB, GIB);
     backup =
-        new MemorySystem("backup", place.time)
+        new InMemoryStorageSystem("backup", place.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 50 * GIB, GIB);
     home = source.thinVolume("thin", "home", GIB);
@@ -107,13 +107,13 @@ class SnapshotReplicatorTest {
     protectionOfBackup = protection(backup);
   }
 
-  private SnapshotReplicator copying(MemorySystem system) {
+  private SnapshotReplicator copying(InMemoryStorageSystem system) {
     return new SnapshotReplicator(
         place.on(AgentFixture.host(system)),
         name -> Optional.of(name).filter("backup"::equals).map(_ -> AgentFixture.host(backup)));
   }
 
-  private SnapshotScheduler protection(MemorySystem system) throws IOException {
+  private SnapshotScheduler protection(InMemoryStorageSystem system) throws IOException {
 
     return new SnapshotScheduler(place.on(AgentFixture.host(system)));
   }
@@ -173,7 +173,7 @@ class SnapshotReplicatorTest {
     assertThat(copies())
         .hasSize(count)
         .allMatch(copy ->
-            source.holdsSame(VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
+            source.hasSameContent(VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
     assertThat(place.problems().all())
         .singleElement()
         .asString()
@@ -244,7 +244,7 @@ class SnapshotReplicatorTest {
   void aLineThatIsCutIsTriedAgainWithGrowingPauses() throws Exception {
     protect();
     nextDay();
-    backup.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    backup.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     var pauses = new ArrayList<Long>();
     for (int attempt = 0; attempt < 8; attempt++) {
       var next = copy();
@@ -331,7 +331,7 @@ class SnapshotReplicatorTest {
             return half().isEmpty() ? 1 : 0;
           }
         };
-    backup.unreliable(random, 0.5, EnumSet.of(Mishap.IS_NOT_REACHED));
+    backup.unreliable(random, 0.5, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     copying.round();
     backup.reliable();
   }
@@ -379,11 +379,11 @@ class SnapshotReplicatorTest {
 
   private void copyBadly(Random random) throws Exception {
     for (var system : List.of(source, backup)) {
-      system.unreliable(random, 0.1, EnumSet.allOf(Mishap.class));
+      system.unreliable(random, 0.1, EnumSet.allOf(InjectedFault.class));
     }
     try {
       copying.round();
-    } catch (MemorySystem.Crash crash) {
+    } catch (InMemoryStorageSystem.Crash crash) {
       place.restart();
       start();
     } catch (StorageSystemException | RuntimeException failure) {
@@ -409,7 +409,7 @@ class SnapshotReplicatorTest {
       var snapshot = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
       there.add(snapshot);
       if (source.contents().volume(snapshot).isPresent()) {
-        assertThat(source.holdsSame(snapshot, backup, copy.uuid())).isTrue();
+        assertThat(source.hasSameContent(snapshot, backup, copy.uuid())).isTrue();
       }
     }
     assertThat(there).isEqualTo(wanted);

@@ -31,9 +31,9 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.MemorySystem;
-import io.lumeo.testing.MemorySystem.Mishap;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotSchedulerTest {
   @TempDir Path directory;
   private AgentFixture place;
-  private MemorySystem system;
+  private InMemoryStorageSystem system;
   private String home;
   private String mail;
   private Duration clockMoved = Duration.ZERO;
@@ -69,7 +69,7 @@ class SnapshotSchedulerTest {
   @BeforeEach
   void open() throws IOException {
     place = new AgentFixture(directory);
-    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
     mail = system.thinVolume("thin", "mail", 10 * GIB);
@@ -83,11 +83,11 @@ class SnapshotSchedulerTest {
   private ManagedHost host() {
     return AgentFixture.host(
         system,
-        ScriptedCommands.answering(command -> {
+        ScriptedCommandRunner.answering(command -> {
           hooks.add(command.program());
           return command.program().endsWith("fails")
-              ? ScriptedCommands.failure(3, "not now")
-              : ScriptedCommands.success("");
+              ? ScriptedCommandRunner.failure(3, "not now")
+              : ScriptedCommandRunner.success("");
         }));
   }
 
@@ -540,7 +540,7 @@ class SnapshotSchedulerTest {
     var host =
         AgentFixture.host(
             system,
-            ScriptedCommands.answering(command -> {
+            ScriptedCommandRunner.answering(command -> {
               heard.add(command);
               throw new HostCommandException.TimedOut("it took too long");
             }));
@@ -914,7 +914,7 @@ class SnapshotSchedulerTest {
             refusal("kind: thin", "raw", "raw does not support thin snapshots"));
     assertThat(choices).allMatch(SnapshotDecision.Refused.class::isInstance);
 
-    system.setSelfExtension("thin", new Pool.AutoExtendRule(70, 20, true, null));
+    system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 8 * GIB);
     system.write(mail, 10 * GIB);
     for (var i = 0; i < 20; i++) {
@@ -1032,7 +1032,7 @@ class SnapshotSchedulerTest {
     var terms = nightly();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     assertThatThrownBy(() -> protection().round(terms))
         .isInstanceOf(StorageSystemException.Unreachable.class);
     system.reliable();
@@ -1063,10 +1063,10 @@ class SnapshotSchedulerTest {
     var crashing =
         AgentFixture.host(
             system,
-            ScriptedCommands.answering(command -> {
+            ScriptedCommandRunner.answering(command -> {
               hooks.add(command.program());
               if (calls[0]++ == 0) {
-                return ScriptedCommands.success("");
+                return ScriptedCommandRunner.success("");
               }
               throw new AssertionError("the process ends here");
             }));
@@ -1103,7 +1103,7 @@ class SnapshotSchedulerTest {
     place.runs().begin(task, "host", scheduled, place.time.instant(), scheduled);
     var protection = protection();
     var seen = system.inventory();
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     for (var minute = 0; minute < 5; minute++) {
       assertThatThrownBy(() -> protection.round(terms, seen)).isInstanceOf(StorageSystemException.class);
       place.time.pass(Duration.ofMinutes(1));
@@ -1133,7 +1133,7 @@ class SnapshotSchedulerTest {
     var stopped =
         AgentFixture.host(
             system,
-            ScriptedCommands.answering(_ -> {
+            ScriptedCommandRunner.answering(_ -> {
               throw new InterruptedException("the agent ends");
             }));
     assertThatThrownBy(() -> protection(stopped).round(terms))
@@ -1322,7 +1322,7 @@ class SnapshotSchedulerTest {
   @Test
   void aHostThatWasJustLookedAtIsAskedNothingWhileNothingIsDue() throws Exception {
     var seen = system.inventory();
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     protection().round(nightly(), seen);
     assertThat(place.runs().firstSeen(RecurringTask.snapshot("nightly"), "host")).isPresent();
   }
@@ -1412,7 +1412,7 @@ class SnapshotSchedulerTest {
             dry.restoreFiles(host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()).copied())
         .isEmpty();
     var gone = system.inventory().volume("vg0/home-as-it-was").orElseThrow();
-    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     assertThatThrownBy(
             () -> restores.restoreFiles(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unreachable.class);

@@ -8,7 +8,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,8 +25,8 @@ class ConfiguredChannelsTest {
 
   @TempDir Path directory;
   private final Map<String, String> environment = new HashMap<>();
-  private ScriptedCommands programs =
-      ScriptedCommands.answering(command -> ScriptedCommands.success(""));
+  private ScriptedCommandRunner programs =
+      ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success(""));
 
   @Test
   void aWebhookIsSignedWithTheSecretAsItIsNow() throws IOException {
@@ -102,13 +102,13 @@ class ConfiguredChannelsTest {
   void aProgramGetsTheMessageAndItsEndCounts() {
     var configuration = channel("kind: command, command: [/bin/page, storage]");
     assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
-    assertThat(programs.ran().getFirst().arguments()).containsExactly("/bin/page", "storage");
-    programs = ScriptedCommands.answering(command -> ScriptedCommands.failure(4, "busy"));
+    assertThat(programs.executed().getFirst().arguments()).containsExactly("/bin/page", "storage");
+    programs = ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("exited with status 4: busy");
-    programs = ScriptedCommands.answering(ConfiguredChannelsTest::hang);
+    programs = ScriptedCommandRunner.answering(ConfiguredChannelsTest::hang);
     assertThat(test(configuration).reason()).contains("could not be run: it hangs");
     programs =
-        ScriptedCommands.answering(command -> {
+        ScriptedCommandRunner.answering(command -> {
           throw new InterruptedException("stop");
         });
     assertThat(test(configuration).reason()).contains("was interrupted");

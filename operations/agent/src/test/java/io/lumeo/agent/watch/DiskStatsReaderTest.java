@@ -8,7 +8,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,12 +25,12 @@ class DiskStatsReaderTest {
        253       0 dm-0 10 20 30 40 50 60 70 80 90 100 110 0 0 0 0 0 0
        253       1 dm-1 1 1 1 1 1 1 1 1 1 1 1
       """;
-  private final ScriptedCommands host = ScriptedCommands.answering(this::answer);
+  private final ScriptedCommandRunner host = ScriptedCommandRunner.answering(this::answer);
 
   private CommandResult answer(HostCommand command) {
     return command.program().equals("cat")
-        ? ScriptedCommands.success(statistics)
-        : ScriptedCommands.success(
+        ? ScriptedCommandRunner.success(statistics)
+        : ScriptedCommandRunner.success(
             "253\t0\tLVM-%s%s\n253\t1\tLVM-%s%s-real\n253\t2\tCRYPT-x\n"
                 .formatted(GROUP, VOLUME, GROUP, VOLUME));
   }
@@ -46,15 +46,15 @@ class DiskStatsReaderTest {
   void devicesAreAskedForAgainOnlyWhenThereAreOthers() throws StorageSystemException {
     var setup = HostFixture.host("db1").setup(host, LvmHosts.DEVICES);
     disks.read(setup, NOW);
-    assertThat(host.ran()).isEqualTo(disks.commands(setup, true));
+    assertThat(host.executed()).isEqualTo(disks.commands(setup, true));
     disks.read(setup, NOW);
-    assertThat(host.ran()).extracting(HostCommand::program).containsExactly("cat", "dmsetup", "cat");
-    assertThat(host.ran()).endsWith(disks.commands(setup, false).getFirst());
+    assertThat(host.executed()).extracting(HostCommand::program).containsExactly("cat", "dmsetup", "cat");
+    assertThat(host.executed()).endsWith(disks.commands(setup, false).getFirst());
     disks.read(setup, NOW.plusSeconds(60));
-    assertThat(host.ran()).hasSize(5);
+    assertThat(host.executed()).hasSize(5);
     statistics += " 253 2 dm-2 1 1 1 1 1 1 1 1 1 1 1\n";
     disks.read(setup, NOW.plusSeconds(60));
-    assertThat(host.ran()).hasSize(7);
+    assertThat(host.executed()).hasSize(7);
   }
 
   @Test
@@ -62,29 +62,29 @@ class DiskStatsReaderTest {
     var images = HostFixture.host("images").setup(host, Optional.empty());
     assertThat(disks.commands(images, true)).isEmpty();
     assertThat(disks.read(images, NOW)).isEmpty();
-    assertThat(host.ran()).isEmpty();
+    assertThat(host.executed()).isEmpty();
   }
 
   @Test
   void errorsAreReported() {
-    assertFails(ScriptedCommands.answering(any -> ScriptedCommands.failure(1, "no")), "status 1");
+    assertFails(ScriptedCommandRunner.answering(any -> ScriptedCommandRunner.failure(1, "no")), "status 1");
     assertFails(
-        ScriptedCommands.answering(any -> ScriptedCommands.success("8 0 sda 1 2\n")),
+        ScriptedCommandRunner.answering(any -> ScriptedCommandRunner.success("8 0 sda 1 2\n")),
         "is not as expected");
     assertFails(
-        ScriptedCommands.answering(any -> {
+        ScriptedCommandRunner.answering(any -> {
           throw new HostCommandException.TimedOut("cat hangs");
         }),
         "cat hangs");
     assertFails(
-        ScriptedCommands.answering(any -> {
+        ScriptedCommandRunner.answering(any -> {
           throw new InterruptedException("stop");
         }),
         "was interrupted");
     assertThat(Thread.interrupted()).isTrue();
   }
 
-  private void assertFails(ScriptedCommands commands, String why) {
+  private void assertFails(ScriptedCommandRunner commands, String why) {
     assertThatThrownBy(() -> disks.read(HostFixture.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
         .isInstanceOf(StorageSystemException.class)
         .hasMessageContaining(why);

@@ -29,8 +29,8 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
-import io.lumeo.testing.SampleTraits;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.SamplePoolTraits;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -193,7 +193,7 @@ public final class HostFixture {
         new Pool(
             GROUP,
             "vg0",
-            SampleTraits.VOLUME_GROUP,
+            SamplePoolTraits.VOLUME_GROUP,
             null,
             new SpaceUsage(groupGib * GIB, groupUsedGib * GIB),
             null,
@@ -207,7 +207,7 @@ public final class HostFixture {
         new Pool(
             POOL,
             "thin",
-            SampleTraits.THIN_POOL,
+            SamplePoolTraits.THIN_POOL,
             GROUP,
             new SpaceUsage(poolBytes, poolUsedBytes),
             new SpaceUsage(GIB, metadataUsedBytes),
@@ -245,7 +245,7 @@ public final class HostFixture {
   }
 
   static CommandRunner nothing() {
-    return ScriptedCommands.answering(command -> ScriptedCommands.success(""));
+    return ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success(""));
   }
 
   /// Storage that whoever watches asks for two things only: for all others it sees what the agent

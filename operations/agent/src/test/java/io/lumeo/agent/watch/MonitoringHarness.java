@@ -19,7 +19,7 @@ import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.SqliteFile;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -101,7 +101,7 @@ final class MonitoringHarness implements AutoCloseable {
                 () -> configuration),
             new AgentMonitoring.Environment(
                 (host, inventoryAt) -> Map.copyOf(counters),
-                ScriptedCommands.answering(this::tell),
+                ScriptedCommandRunner.answering(this::tell),
                 ZoneOffset.UTC,
                 "1.2.3"));
   }
@@ -112,8 +112,8 @@ final class MonitoringHarness implements AutoCloseable {
       notifications.add(StandardCharsets.UTF_8.decode(input.duplicate()).toString());
     }
     return programEnds == 0
-        ? ScriptedCommands.success("")
-        : ScriptedCommands.failure(programEnds, "the phone is dead");
+        ? ScriptedCommandRunner.success("")
+        : ScriptedCommandRunner.failure(programEnds, "the phone is dead");
   }
 
   private final class Clock implements TimeSource {
@@ -170,7 +170,7 @@ final class MonitoringHarness implements AutoCloseable {
     return OnDemandMonitoring.test(
         channel.orElseThrow(),
         new SecretReader(_ -> Optional.empty()),
-        ScriptedCommands.answering(this::tell),
+        ScriptedCommandRunner.answering(this::tell),
         () -> now);
   }
 

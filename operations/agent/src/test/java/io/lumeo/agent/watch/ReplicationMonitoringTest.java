@@ -13,7 +13,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,7 +108,7 @@ class ReplicationMonitoringTest {
   @Test
   void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageSystemException {
     var backup =
-        new MemorySystem("backup", place.time)
+        new InMemoryStorageSystem("backup", place.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 50 * GIB, GIB);
     var labels = Map.of("host", "backup", "policy", ID);

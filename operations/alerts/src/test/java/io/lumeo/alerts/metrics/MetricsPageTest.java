@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.InventoryFixtures;
 import io.lumeo.alerts.AlertFixtures;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ class MetricsPageTest {
   @Test
   void everyMetricIsInTheDocument() throws IOException {
     var document = document();
-    var file = Repository.path(DOCUMENT);
+    var file = RepositoryPaths.path(DOCUMENT);
     if (!System.getProperty("rewrite", "").isBlank()) {
       Files.writeString(file, document);
     }
@@ -201,7 +201,7 @@ class MetricsPageTest {
     var metric = Pattern.compile("lumeo_[a-z_]+");
     var uids = new ArrayList<String>();
     for (var board : List.of("fleet", "pool", "policy")) {
-      var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
+      var file = RepositoryPaths.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
       var json = AlertFixtures.json(Files.readString(file));
       uids.add(json.get("uid").stringValue());
       assertThat(json.at("/templating/list/0/type").stringValue()).isEqualTo("datasource");
@@ -233,7 +233,7 @@ class MetricsPageTest {
   @Test
   void theDashboardsAreInOrder() throws IOException {
     for (var board : List.of("fleet", "pool", "policy")) {
-      var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
+      var file = RepositoryPaths.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
       var json = AlertFixtures.json(Files.readString(file));
       var variables = new HashSet<String>();
       json.at("/templating/list").forEach(one -> variables.add(one.get("name").stringValue()));

@@ -6,7 +6,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SamplePoolTraits;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,7 @@ class NagiosOutputTest {
         new Pool(
             "P",
             "mine",
-            SampleTraits.LUMEO_POOL,
+            SamplePoolTraits.LUMEO_POOL,
             null,
             p.data(),
             p.metadata(),

@@ -14,9 +14,9 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
-import io.lumeo.testing.ManyVolumes;
-import io.lumeo.testing.ScriptedCommands;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.SyntheticLvmHost;
+import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.CommandTranscript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -37,9 +37,9 @@ class RecordedHostTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void findsProblemsOfExampleHost(String recording) throws StorageSystemException {
-    var recorded = Transcript.ofLvmHost(recording);
+    var recorded = CommandTranscript.ofLvmHost(recording);
     var host =
-        ScriptedCommands.answering(
+        ScriptedCommandRunner.answering(
             command -> recorded.answer(command).orElseGet(() -> backups(command)));
     var examined = examine(system(host));
     assertThat(examined.problems())
@@ -64,18 +64,18 @@ class RecordedHostTest {
   private static CommandResult backups(HostCommand command) {
     return switch (command.program()) {
       case "lvm" ->
-          ScriptedCommands.success(
+          ScriptedCommandRunner.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/etc/lvm/archive\"\n");
-      case "lsblk" -> ScriptedCommands.success("{}");
-      case "grep" -> ScriptedCommands.success("/etc/lvm/backup/main\0\tseqno = 99999\n");
-      case "find" -> ScriptedCommands.success("/etc/lvm/archive/main_00001-1.vg\n");
+      case "lsblk" -> ScriptedCommandRunner.success("{}");
+      case "grep" -> ScriptedCommandRunner.success("/etc/lvm/backup/main\0\tseqno = 99999\n");
+      case "find" -> ScriptedCommandRunner.success("/etc/lvm/archive/main_00001-1.vg\n");
       default -> throw new AssertionError("not recorded: " + command);
     };
   }
 
   @Test
   void twoHundredVolumesAreHealthy() throws StorageSystemException {
-    var examined = examine(system(new ManyVolumes(200)));
+    var examined = examine(system(new SyntheticLvmHost(200)));
     assertThat(examined.problems())
         .extracting(Problem::code)
         .as("but for a spare and a backup, of which that host says nothing")

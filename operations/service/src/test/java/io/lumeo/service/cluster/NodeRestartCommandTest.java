@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.driver.RollingUpgrade.UpgradeStep;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class NodeRestartCommandTest {
   private final NodeRestartCommand command =
-      new NodeRestartCommand(List.of("ssh", "{address}", "{role}@{node}"), Timeouts.HANG);
+      new NodeRestartCommand(List.of("ssh", "{address}", "{role}@{node}"), TestTimeouts.HANG);
 
   @Test
   void theAddressComesWithoutItsPort() throws StorageSystemException {

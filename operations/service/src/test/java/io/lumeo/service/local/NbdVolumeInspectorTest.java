@@ -9,7 +9,7 @@ import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -23,7 +23,7 @@ class NbdVolumeInspectorTest {
       new InspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
 
   private final CountDownLatch detached = new CountDownLatch(1);
-  private final ScriptedCommands host = ScriptedCommands.answering(this::answer);
+  private final ScriptedCommandRunner host = ScriptedCommandRunner.answering(this::answer);
   private boolean isServed = true;
   private volatile boolean isShown;
 
@@ -32,29 +32,29 @@ class NbdVolumeInspectorTest {
     var line = String.join(" ", command.arguments());
     if (command.program().equals("nbdfuse")) {
       if (!isServed) {
-        return ScriptedCommands.failure(1, "nbdfuse: connection refused");
+        return ScriptedCommandRunner.failure(1, "nbdfuse: connection refused");
       }
       isShown = true;
       detached.await();
     } else if (line.startsWith("losetup --find")) {
       return isShown
-          ? ScriptedCommands.success("/dev/loop7\n")
-          : ScriptedCommands.failure(1, "no such file");
+          ? ScriptedCommandRunner.success("/dev/loop7\n")
+          : ScriptedCommandRunner.failure(1, "no such file");
     } else if (line.startsWith("losetup --noheadings")) {
-      return ScriptedCommands.success(
+      return ScriptedCommandRunner.success(
           "/dev/loop10 /srv/disk\n/dev/loop7  /%s-volume (deleted)\n".formatted(INSPECTION));
     } else if (line.startsWith("umount --lazy")) {
       detached.countDown();
     } else if (command.program().equals("blkid")) {
-      return ScriptedCommands.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
+      return ScriptedCommandRunner.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
     } else if (line.contains("-printf")) {
-      return ScriptedCommands.success("./etc\0d\0\0./etc/there\0f\0\0");
+      return ScriptedCommandRunner.success("./etc\0d\0\0./etc/there\0f\0\0");
     }
-    return ScriptedCommands.success("");
+    return ScriptedCommandRunner.success("");
   }
 
   private List<String> ran() {
-    return host.ran().stream().map(HostCommand::toString).toList();
+    return host.executed().stream().map(HostCommand::toString).toList();
   }
 
   @Test
@@ -62,7 +62,7 @@ class NbdVolumeInspectorTest {
     var found =
         NbdVolumeInspector.create(host, true).inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
-    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
+    assertThat(host.executed()).allMatch(CommandAllowlist::allows);
     assertThat(ran())
         .contains("e2fsck -fn /dev/loop7", "losetup --detach /dev/loop7")
         .anyMatch(line -> line.startsWith("nbdfuse /run/lumeo-helper/inspect/" + INSPECTION))
@@ -85,7 +85,7 @@ class NbdVolumeInspectorTest {
   @Test
   void removesLeftoversOfAKilledInspection() throws StorageSystemException {
     NbdVolumeInspector.create(host, true).removeLeftover(INSPECTION);
-    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
+    assertThat(host.executed()).allMatch(CommandAllowlist::allows);
     assertThat(ran())
         .contains("losetup --detach /dev/loop7")
         .doesNotContain("losetup --detach /dev/loop10")

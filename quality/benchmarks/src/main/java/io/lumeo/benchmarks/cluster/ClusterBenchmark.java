@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks.cluster;
 
-import io.lumeo.benchmarks.Figure;
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,17 +24,17 @@ public final class ClusterBenchmark {
     this.scratch = scratch;
   }
 
-  public List<Figure> run() throws IOException, InterruptedException {
-    var figures = new ArrayList<Figure>();
+  public List<BenchmarkResult> run() throws IOException, InterruptedException {
+    var figures = new ArrayList<BenchmarkResult>();
     try (var ours = contestant("lumeo");
         var ceph = contestant("ceph");
         var hdfs = contestant("hdfs");
         var plain = contestant("plain")) {
-      for (var row : ClusterRow.values()) {
-        var rounds = Rounds.of(row, List.of(ours, ceph, hdfs, plain));
+      for (var row : VolumeBenchmarkCase.values()) {
+        var rounds = ClusterMeasurements.of(row, List.of(ours, ceph, hdfs, plain));
         figures.add(rounds.beside(ceph));
         figures.add(rounds.beside(hdfs));
-        if (plain.excuse(row).isEmpty()) {
+        if (plain.unsupportedReason(row).isEmpty()) {
           figures.add(rounds.beside(plain, new Target.None()));
         }
         promise(row, rounds.ourMedian()).ifPresent(figures::add);
@@ -46,38 +46,38 @@ public final class ClusterBenchmark {
   /// Says what one system reaches. Without a peer there is no figure for the page.
   ///
   /// @param system `lumeo`, `ceph`, `hdfs` or `plain`
-  public List<Figure> alone(String system) throws IOException, InterruptedException {
+  public List<BenchmarkResult> alone(String system) throws IOException, InterruptedException {
     try (var one = contestant(system)) {
-      for (var row : ClusterRow.values()) {
-        Rounds.of(row, List.of(one));
+      for (var row : VolumeBenchmarkCase.values()) {
+        ClusterMeasurements.of(row, List.of(one));
       }
     }
     return List.of();
   }
 
-  private ClusterContestant<? super ClusterRow> contestant(String system) throws IOException {
+  private ClusterBenchmarkTarget<? super VolumeBenchmarkCase> contestant(String system) throws IOException {
     var directory = Files.createDirectory(scratch.resolve(system));
     return switch (system) {
-      case "lumeo" -> new VolumeJobs(new LumeoCluster(root.resolve("bin/lumeo"), directory));
-      case "ceph" -> new VolumeJobs(new CephCluster(root, directory));
+      case "lumeo" -> new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root.resolve("bin/lumeo"), directory));
+      case "ceph" -> new VolumeWorkloadRunner(new CephBenchmarkCluster(root, directory));
       case "hdfs" -> new HdfsCluster(root, directory);
-      case "plain" -> new PlainWriters(directory);
+      case "plain" -> new LocalWriteBaseline(directory);
       default -> throw new IllegalArgumentException("no system " + system);
     };
   }
 
   /// The times that are promised whatever the peers do.
-  private static Optional<Figure> promise(ClusterRow row, double value) {
+  private static Optional<BenchmarkResult> promise(VolumeBenchmarkCase row, double value) {
     return switch (row) {
       case START ->
           Optional.of(
-              new Figure(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
+              new BenchmarkResult(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
       case REPAIR ->
           Optional.of(
-              new Figure(row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
+              new BenchmarkResult(row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
       case LEADER_KILLED_GROWING ->
           Optional.of(
-              new Figure(
+              new BenchmarkResult(
                   row.title(), "once", value, " ms", new Target.AtMost(LEADER_PAUSE_MILLIS)));
       default -> Optional.empty();
     };

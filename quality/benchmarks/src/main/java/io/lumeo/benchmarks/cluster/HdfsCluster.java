@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks.cluster;
 
-import io.lumeo.benchmarks.Processes;
+import io.lumeo.benchmarks.ProcessStats;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Hadoop's mini-cluster in a JVM of its own, which also has its client:
 /// `quality/benchmarks/hdfs/MiniHdfs.java` is told the name of a row, and answers with the value.
-final class HdfsCluster implements ClusterContestant<Row> {
+final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
   private final Path sources;
   private final Path directory;
   private @Nullable Process process;
@@ -25,8 +25,8 @@ final class HdfsCluster implements ClusterContestant<Row> {
   }
 
   @Override
-  public Optional<String> excuse(Row row) {
-    if (!(row instanceof ClusterRow ofVolumes)) {
+  public Optional<String> unsupportedReason(BenchmarkCase row) {
+    if (!(row instanceof VolumeBenchmarkCase ofVolumes)) {
       return Optional.empty();
     }
     return switch (ofVolumes) {
@@ -39,12 +39,12 @@ final class HdfsCluster implements ClusterContestant<Row> {
   }
 
   @Override
-  public double measure(Row row) throws IOException {
+  public double measure(BenchmarkCase row) throws IOException {
     if (process == null) {
       process = launch();
     }
-    if (row == ClusterRow.MEMORY_OF_ALL) {
-      return Processes.residentBytes(process.pid()) / (double) (1 << 20);
+    if (row == VolumeBenchmarkCase.MEMORY_OF_ALL) {
+      return ProcessStats.residentBytes(process.pid()) / (double) (1 << 20);
     }
     process.outputWriter().write(row.name() + "\n");
     process.outputWriter().flush();

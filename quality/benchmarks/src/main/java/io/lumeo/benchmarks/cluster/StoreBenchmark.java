@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks.cluster;
 
-import io.lumeo.benchmarks.Figure;
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.Medians;
 import io.lumeo.block.FileDevice;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -35,7 +35,7 @@ public final class StoreBenchmark {
   private static final int ROUNDS = 3;
 
   /// What a write meets.
-  private enum Ground {
+  private enum BlockState {
     MAPPED,
     NEW,
     SHARED
@@ -44,7 +44,7 @@ public final class StoreBenchmark {
   /// Where writers write, each in an extent of its own.
   private interface Subject extends Closeable {
     /// Makes all extents that ground again.
-    void prepare(Ground ground) throws IOException;
+    void prepare(BlockState ground) throws IOException;
 
     void write(int writer, long offset, MemorySegment source) throws IOException;
 
@@ -65,7 +65,7 @@ public final class StoreBenchmark {
     this.raw = raw;
   }
 
-  public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
+  public static List<BenchmarkResult> run(Path scratch) throws IOException, InterruptedException {
     var directory = Files.createDirectories(scratch.resolve("store"));
     long sizeBytes = WRITERS * GEOMETRY.extentBytes();
     try (var store = new Store(JournaledExtentStore.open(directory, 4 * sizeBytes, GEOMETRY));
@@ -74,11 +74,11 @@ public final class StoreBenchmark {
     }
   }
 
-  private List<Figure> figures() throws IOException, InterruptedException {
-    var figures = new ArrayList<Figure>();
-    figures.add(measure("1 MiB stream, new blocks", " MiB/s", Ground.NEW, this::stream));
-    figures.add(measure("1 MiB stream, mapped blocks", " MiB/s", Ground.MAPPED, this::stream));
-    for (var ground : List.of(Ground.MAPPED, Ground.SHARED, Ground.NEW)) {
+  private List<BenchmarkResult> figures() throws IOException, InterruptedException {
+    var figures = new ArrayList<BenchmarkResult>();
+    figures.add(measure("1 MiB stream, new blocks", " MiB/s", BlockState.NEW, this::stream));
+    figures.add(measure("1 MiB stream, mapped blocks", " MiB/s", BlockState.MAPPED, this::stream));
+    for (var ground : List.of(BlockState.MAPPED, BlockState.SHARED, BlockState.NEW)) {
       for (int depth : new int[] {1, WRITERS}) {
         var title =
             "4 KiB flushed write, %s blocks, depth %d"
@@ -90,7 +90,7 @@ public final class StoreBenchmark {
   }
 
   /// One round more warms up.
-  private Figure measure(String what, String unit, Ground ground, Load load)
+  private BenchmarkResult measure(String what, String unit, BlockState ground, Load load)
       throws IOException, InterruptedException {
     var ours = new ArrayList<Double>();
     var theirs = new ArrayList<Double>();
@@ -102,7 +102,7 @@ public final class StoreBenchmark {
     }
     ours.removeFirst();
     theirs.removeFirst();
-    return new Figure(
+    return new BenchmarkResult(
         what + " : raw file",
         "%,.0f%s beside %,.0f%s"
             .formatted(Medians.median(ours), unit, Medians.median(theirs), unit),
@@ -124,10 +124,10 @@ public final class StoreBenchmark {
   }
 
   /// Each write of a writer goes to another block, unless they are mapped.
-  private double flushedWrites(Subject subject, Ground ground, int depth)
+  private double flushedWrites(Subject subject, BlockState ground, int depth)
       throws IOException, InterruptedException {
     long blocks = MAPPED_BYTES / GEOMETRY.blockBytes();
-    long writes = WRITERS * blocks * (ground == Ground.MAPPED && depth > 1 ? 8 : 1);
+    long writes = WRITERS * blocks * (ground == BlockState.MAPPED && depth > 1 ? 8 : 1);
     var jobs = new ArrayList<Callable<Long>>();
     for (int job = 0; job < depth; job++) {
       long first = job;
@@ -168,13 +168,13 @@ public final class StoreBenchmark {
     }
 
     @Override
-    public void prepare(Ground ground) throws IOException {
-      if (ground == Ground.MAPPED) {
+    public void prepare(BlockState ground) throws IOException {
+      if (ground == BlockState.MAPPED) {
         return;
       }
       first += WRITERS;
       for (long pid = first; pid < first + WRITERS; pid++) {
-        store.create(pid, ground == Ground.SHARED ? pid - WRITERS : 0, new byte[0]);
+        store.create(pid, ground == BlockState.SHARED ? pid - WRITERS : 0, new byte[0]);
       }
       store.flush();
     }
@@ -208,8 +208,8 @@ public final class StoreBenchmark {
     }
 
     @Override
-    public void prepare(Ground ground) throws IOException {
-      if (ground == Ground.NEW) {
+    public void prepare(BlockState ground) throws IOException {
+      if (ground == BlockState.NEW) {
         file.discard(0, file.sizeBytes());
         flush();
       }

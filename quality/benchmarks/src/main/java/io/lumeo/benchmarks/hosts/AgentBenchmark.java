@@ -1,9 +1,9 @@
 package io.lumeo.benchmarks.hosts;
 
-import io.lumeo.benchmarks.Console;
-import io.lumeo.benchmarks.Figure;
-import io.lumeo.benchmarks.Figure.Target;
-import io.lumeo.benchmarks.Processes;
+import io.lumeo.benchmarks.BenchmarkProgressLog;
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.benchmarks.ProcessStats;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,9 +22,9 @@ public final class AgentBenchmark {
 
   private AgentBenchmark() {}
 
-  public static List<Figure> run(Path lumeo, Path scratch)
+  public static List<BenchmarkResult> run(Path lumeo, Path scratch)
       throws IOException, InterruptedException {
-    var host = RecordedHost.make(scratch.resolve("agent"), VOLUMES);
+    var host = RecordedHost.create(scratch.resolve("agent"), VOLUMES);
     host.check(lumeo);
     var settings =
         """
@@ -40,31 +40,31 @@ public final class AgentBenchmark {
             threshold: 80%
             step: 20%
         """;
-    try (var agent = LumeoAgent.start(lumeo, host, settings)) {
+    try (var agent = AgentUnderTest.start(lumeo, host, settings)) {
       agent.awaitHosts(1);
       agent.runFor(WARM_UP);
-      var before = Processes.times(agent.pid());
+      var before = ProcessStats.times(agent.pid());
       agent.runFor(MEASURED);
-      var spent = Processes.times(agent.pid()).minus(before);
-      var resident = Processes.peakResidentBytes(agent.pid()) / (double) (1 << 20);
+      var spent = ProcessStats.times(agent.pid()).minus(before);
+      var resident = ProcessStats.peakResidentBytes(agent.pid()) / (double) (1 << 20);
       var what = "1,000 volumes, a poll every 15 s";
       return List.of(
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "the agent's resident memory at most",
                   what,
                   resident,
                   " MiB",
                   new Target.None())),
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "the agent's use of a processor",
                   what + ", 5 min",
                   percent(spent.own()),
                   " %",
                   new Target.AtMost(1))),
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "the programs it runs, of a processor",
                   "the same, recorded answers",
                   percent(spent.children()),

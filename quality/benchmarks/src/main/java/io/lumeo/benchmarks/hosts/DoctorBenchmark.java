@@ -1,10 +1,10 @@
 package io.lumeo.benchmarks.hosts;
 
-import io.lumeo.benchmarks.Console;
-import io.lumeo.benchmarks.Figure;
-import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.BenchmarkProgressLog;
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.Medians;
-import io.lumeo.benchmarks.Program;
+import io.lumeo.benchmarks.BenchmarkSubprocess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,20 +21,20 @@ public final class DoctorBenchmark {
 
   private DoctorBenchmark() {}
 
-  public static List<Figure> run(Path lumeo, Path scratch)
+  public static List<BenchmarkResult> run(Path lumeo, Path scratch)
       throws IOException, InterruptedException {
-    var host = RecordedHost.make(scratch.resolve("doctor"), VOLUMES);
+    var host = RecordedHost.create(scratch.resolve("doctor"), VOLUMES);
     host.check(lumeo);
     var command = host.on(lumeo.toString(), "doctor");
     var seconds = new ArrayList<Double>();
     for (int i = 0; i < STARTS; i++) {
       var began = System.nanoTime();
-      Program.run(Set.of(0, BITES), command);
+      BenchmarkSubprocess.run(Set.of(0, BITES), command);
       seconds.add((System.nanoTime() - began) / 1e9);
     }
     return List.of(
-        Console.told(
-            new Figure(
+        BenchmarkProgressLog.logged(
+            new BenchmarkResult(
                 "`lumeo doctor`, 200 volumes",
                 "median of " + STARTS,
                 Medians.median(seconds),

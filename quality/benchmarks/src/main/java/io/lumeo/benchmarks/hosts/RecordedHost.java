@@ -1,8 +1,8 @@
 package io.lumeo.benchmarks.hosts;
 
-import io.lumeo.benchmarks.Program;
+import io.lumeo.benchmarks.BenchmarkSubprocess;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.testing.ManyVolumes;
+import io.lumeo.testing.SyntheticLvmHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +33,10 @@ record RecordedHost(Path directory, int volumes) {
       """;
 
   /// Writes the recordings of a host with so many volumes into a directory that is not there yet.
-  static RecordedHost make(Path directory, int volumes) throws IOException, InterruptedException {
+  static RecordedHost create(Path directory, int volumes) throws IOException, InterruptedException {
     checkRights();
     var host = new RecordedHost(directory, volumes);
-    var recorded = new ManyVolumes(volumes);
+    var recorded = new SyntheticLvmHost(volumes);
     Files.createDirectories(directory.resolve("programs"));
     host.makeDevices(recorded.paths());
     host.makePrograms(recorded);
@@ -53,8 +53,8 @@ record RecordedHost(Path directory, int volumes) {
   /// They are one file system under many names.
   private void makeDevices(List<String> paths) throws IOException, InterruptedException {
     var image = directory.resolve("ext4");
-    Program.run("truncate", "--size=10G", image.toString());
-    Program.run("mkfs.ext4", "-q", "-F", "-E", "nodiscard", image.toString());
+    BenchmarkSubprocess.run("truncate", "--size=10G", image.toString());
+    BenchmarkSubprocess.run("mkfs.ext4", "-q", "-F", "-E", "nodiscard", image.toString());
     for (var path : paths) {
       var device = directory.resolve(path.substring(1));
       Files.createDirectories(device.getParent());
@@ -62,7 +62,7 @@ record RecordedHost(Path directory, int volumes) {
     }
   }
 
-  private void makePrograms(ManyVolumes host) throws IOException {
+  private void makePrograms(SyntheticLvmHost host) throws IOException {
     var report = record(host, "lvm", "fullreport");
     var settings = record(host, "lvm", "lvmconfig");
     program(
@@ -98,7 +98,7 @@ record RecordedHost(Path directory, int volumes) {
             .formatted(record(host, "cat", "/proc/diskstats")));
   }
 
-  private Path record(ManyVolumes host, String... command) throws IOException {
+  private Path record(SyntheticLvmHost host, String... command) throws IOException {
     var name = String.join("-", command).replaceAll("[/,]", "-");
     return Files.writeString(
         directory.resolve(name), host.run(HostCommand.of(List.of(command))).stdout());
@@ -125,7 +125,7 @@ record RecordedHost(Path directory, int volumes) {
 
   /// Makes sure that the program under test sees what was recorded.
   void check(Path lumeo) throws IOException, InterruptedException {
-    var said = Program.run(on(lumeo.toString(), "host", "usage", "--output=json"));
+    var said = BenchmarkSubprocess.run(on(lumeo.toString(), "host", "usage", "--output=json"));
     var seen = said.split("\"uuid\"", -1).length - 1;
     if (seen < volumes) {
       throw new IOException("%d volumes were recorded, and %d seen".formatted(volumes, seen));

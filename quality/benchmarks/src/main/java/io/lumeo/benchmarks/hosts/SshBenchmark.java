@@ -1,9 +1,9 @@
 package io.lumeo.benchmarks.hosts;
 
-import io.lumeo.benchmarks.Console;
-import io.lumeo.benchmarks.Figure;
-import io.lumeo.benchmarks.Figure.Target;
-import io.lumeo.benchmarks.Program;
+import io.lumeo.benchmarks.BenchmarkProgressLog;
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.benchmarks.BenchmarkSubprocess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,29 +19,29 @@ public final class SshBenchmark {
 
   private SshBenchmark() {}
 
-  public static List<Figure> run(Path lumeo, Path scratch)
+  public static List<BenchmarkResult> run(Path lumeo, Path scratch)
       throws IOException, InterruptedException {
-    var host = RecordedHost.make(scratch.resolve("ssh"), VOLUMES);
+    var host = RecordedHost.create(scratch.resolve("ssh"), VOLUMES);
     try (var servers = SshServers.start(host, HOSTS)) {
       host.check(lumeo);
       var began = System.nanoTime();
       Path configuration;
       double byTheAgent;
-      try (var agent = LumeoAgent.start(lumeo, host, settings(servers.names()))) {
+      try (var agent = AgentUnderTest.start(lumeo, host, settings(servers.names()))) {
         agent.awaitHosts(HOSTS);
         byTheAgent = secondsSince(began) - agent.secondsSinceNewestInventory();
         configuration = agent.configuration();
       }
       return List.of(
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "100 hosts behind ssh known to an agent that starts",
                   EACH,
                   byTheAgent,
                   " s",
                   TARGET)),
-          Console.told(
-              new Figure(
+          BenchmarkProgressLog.logged(
+              new BenchmarkResult(
                   "`lumeo report` on 100 hosts behind ssh",
                   EACH,
                   byReport(lumeo, host, configuration),
@@ -53,7 +53,7 @@ public final class SshBenchmark {
   private static double byReport(Path lumeo, RecordedHost host, Path configuration)
       throws IOException, InterruptedException {
     var began = System.nanoTime();
-    var report = Program.run(host.on(lumeo.toString(), "report", "--config=" + configuration));
+    var report = BenchmarkSubprocess.run(host.on(lumeo.toString(), "report", "--config=" + configuration));
     var seconds = secondsSince(began);
     var named = report.lines().filter(line -> line.matches("#+ .*host-\\d+.*")).count();
     if (named < HOSTS) {

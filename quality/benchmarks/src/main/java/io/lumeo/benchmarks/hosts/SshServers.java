@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks.hosts;
 
-import io.lumeo.benchmarks.Program;
+import io.lumeo.benchmarks.BenchmarkSubprocess;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -17,7 +17,7 @@ final class SshServers implements AutoCloseable {
   /// None listens on more than sixteen addresses.
   private static final int SERVERS = 10;
 
-  private final List<Program> servers = new ArrayList<>();
+  private final List<BenchmarkSubprocess> servers = new ArrayList<>();
   private final Path directory;
   private final int hosts;
 
@@ -55,7 +55,7 @@ final class SshServers implements AutoCloseable {
 
   private void makeKey(String name) throws IOException, InterruptedException {
     var file = directory.resolve(name).toString();
-    Program.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file);
+    BenchmarkSubprocess.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file);
   }
 
   private static int freePort() throws IOException {
@@ -67,7 +67,7 @@ final class SshServers implements AutoCloseable {
   /// One server, as its host would have it, but for what keeps ten hosts from connecting to it at
   /// the same moment, and for the start-up files of whoever runs this: with SHLVL set bash takes
   /// itself for a nested shell and reads none. They may take longer than all that is measured.
-  private Program start(RecordedHost host, int server, int port)
+  private BenchmarkSubprocess start(RecordedHost host, int server, int port)
       throws IOException, InterruptedException {
     var configuration = directory.resolve("sshd_config." + server);
     Files.writeString(
@@ -91,7 +91,7 @@ final class SshServers implements AutoCloseable {
                     .map(number -> "ListenAddress " + address(number))
                     .collect(Collectors.joining("\n")),
                 server));
-    return Program.start(
+    return BenchmarkSubprocess.start(
         directory.resolve("sshd.%d.pid".formatted(server)),
         directory.resolve("sshd.%d.log".formatted(server)),
         host.on("/usr/sbin/sshd", "-D", "-e", "-f", configuration.toString()));

@@ -30,8 +30,8 @@ import io.lumeo.reports.MarkdownReport;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Transcript;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.CommandTranscript;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,7 +64,7 @@ class CephForecastIT {
             .formatted(state);
     var read = new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", yaml)));
     var configuration = ((ConfigParseResult.Valid) read).configuration();
-    var host = Transcript.read(Repository.root().resolve(RECORDED)).replay();
+    var host = CommandTranscript.read(RepositoryPaths.root().resolve(RECORDED)).replay();
     var system =
         CephDriver.openOnHost(
             host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);

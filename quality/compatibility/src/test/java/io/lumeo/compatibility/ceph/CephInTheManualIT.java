@@ -1,10 +1,10 @@
 package io.lumeo.compatibility.ceph;
 
-import io.lumeo.compatibility.Document;
-import io.lumeo.compatibility.PageRunner;
+import io.lumeo.compatibility.ExecutableDocPage;
+import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -20,13 +20,13 @@ public class CephInTheManualIT {
 
   @Test
   void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
-    try (var rig = CephRig.start(scratch.resolve("c"))) {
+    try (var rig = CephTestCluster.start(scratch.resolve("c"))) {
       var setUp =
           "mount -t tmpfs none /etc/ceph; cp %s /etc/ceph/; export LUMEO_STATE=$PWD/state"
               .formatted(rig.daemons().configuration());
-      new PageRunner(scratch)
+      new DocPageRunner(scratch)
           .runBesideServers(
-              Document.read(Repository.root().resolve("docs/how-to").resolve(PAGE)), setUp);
+              ExecutableDocPage.read(RepositoryPaths.root().resolve("docs/how-to").resolve(PAGE)), setUp);
     }
   }
 }

@@ -3,12 +3,12 @@ package io.lumeo.compatibility.ceph;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.SshHost;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -36,14 +36,14 @@ class CephOverSshIT {
 
   private final StringBuilder printed = new StringBuilder();
   private Path directory;
-  private CephRig ceph;
+  private CephTestCluster ceph;
   private SshHost host;
   private String key;
 
   @BeforeAll
   void begin(@TempDir Path own) throws IOException {
     directory = own;
-    ceph = CephRig.start(own.resolve("c"));
+    ceph = CephTestCluster.start(own.resolve("c"));
     key = ceph.ceph("auth", "get-key", "client.lumeo").strip();
     host =
         new SshHost(
@@ -67,7 +67,7 @@ class CephOverSshIT {
           - {name: home, kind: pool, directory: %1$s/pool}
         """
             .formatted(own, host.name()));
-    WholeCommand.run("pool", "create", "--dir", own.resolve("pool"), "--data-size", "256M")
+    InProcessCli.run("pool", "create", "--dir", own.resolve("pool"), "--data-size", "256M")
         .expectSuccess();
   }
 
@@ -88,9 +88,9 @@ class CephOverSshIT {
     assertThat(all.indexOf(key.substring(12, 36))).as("where the secret is").isNegative();
   }
 
-  private Tool.Result attempt(String line) {
+  private ExternalTool.Result attempt(String line) {
     var result =
-        host.knownTo(LumeoUp.brief())
+        host.knownTo(LumeoUpProcess.brief())
             .with("LUMEO_CONFIG", directory.resolve("lumeo.yaml").toString())
             .run((Object[]) line.split(" ", -1));
     printed.append(result.stdout()).append(result.stderr());
@@ -106,7 +106,7 @@ class CephOverSshIT {
     var files = Files.createDirectory(directory.resolve("files"));
     Files.writeString(files.resolve("note"), "it came back");
     var image = directory.resolve("ext4");
-    Tool.named("mkfs.ext4").run("-q", "-d", files, image, "8M").expectSuccess();
+    ExternalTool.named("mkfs.ext4").run("-q", "-d", files, image, "8M").expectSuccess();
     ceph.rbd("import", image, "db");
     lumeo("volume create big:rbd/log 8M");
 
@@ -129,7 +129,7 @@ class CephOverSshIT {
     ceph.rbd("import", Files.write(directory.resolve("disk"), model), "disk");
     ceph.rbd("snap", "create", "disk@monday");
     lumeo("snapshot copy big:rbd/disk@monday home:");
-    Tool.named("qemu-io")
+    ExternalTool.named("qemu-io")
         .run("-f", "raw", "-c", "write -P 7 2M 64K", ceph.qemuAddress("rbd/disk"))
         .expectSuccess();
     Arrays.fill(model, 2 * MIB, 2 * MIB + (64 << 10), (byte) 7);

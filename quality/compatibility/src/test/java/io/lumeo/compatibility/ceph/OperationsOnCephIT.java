@@ -16,8 +16,8 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -41,13 +41,13 @@ import org.junit.jupiter.api.Test;
 class OperationsOnCephIT extends OperationsSuite {
   private static final long MIB = 1 << 20;
 
-  CephRig.Release release() {
-    return CephRig.Release.INSTALLED;
+  CephTestCluster.Release release() {
+    return CephTestCluster.Release.INSTALLED;
   }
 
   @Override
-  public Place open(Path directory) throws Exception {
-    var rig = CephRig.start(directory.resolve("c"), release());
+  public Fixture open(Path directory) throws Exception {
+    var rig = CephTestCluster.start(directory.resolve("c"), release());
     try {
       return new Cluster(rig, directory);
     } catch (Exception | AssertionError e) {
@@ -79,41 +79,41 @@ class OperationsOnCephIT extends OperationsSuite {
             }));
   }
 
-  private static final class Cluster implements Place {
+  private static final class Cluster implements Fixture {
     private static final int BLOCK = 64 << 10;
     private static final int BUSY_BLOCKS = 48;
 
     /// Leaves the processor to the suite.
     private static final Duration BETWEEN_WRITES = Duration.ofMillis(200);
 
-    private final CephRig rig;
+    private final CephTestCluster rig;
     private final Path directory;
     private final StorageSystem system;
-    private final Tool.Background server;
+    private final ExternalTool.Background server;
     private final FutureTask<byte[]> writer = new FutureTask<>(this::keepWriting);
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    Cluster(CephRig rig, Path directory) throws Exception {
+    Cluster(CephTestCluster rig, Path directory) throws Exception {
       this.rig = rig;
       this.directory = directory;
       system = system(rig.commands());
-      rig.ceph("osd", "pool", "set-quota", CephRig.POOL, "max_bytes", 512 * MIB);
+      rig.ceph("osd", "pool", "set-quota", CephTestCluster.POOL, "max_bytes", 512 * MIB);
       rig.rbd("create", "foreign", "--size", "16M");
       // No policy lets a pool grow that is less than 1 % full.
       qemuIo("rbd/foreign", "write -P 1 0 8M");
-      var pool = system.inventory().pool(CephRig.POOL).orElseThrow().uuid();
+      var pool = system.inventory().pool(CephTestCluster.POOL).orElseThrow().uuid();
       for (var name : List.of("busy", "quiet")) {
         system.apply(
             system.plan(new Change.CreateVolume(pool, name, 256 * MIB, new TreeSet<>())),
             ProgressMonitor.none());
       }
-      Tool.named("mkfs.ext4")
+      ExternalTool.named("mkfs.ext4")
           .run("-q", "-O", "^has_journal", "-b", 4096, image(), "8M")
           .expectSuccess();
       store();
       var socket = directory.resolve("busy.sock");
       server =
-          Tool.named("qemu-nbd")
+          ExternalTool.named("qemu-nbd")
               .start(
                   "--persistent", "--format=raw", "--socket=" + socket, rig.qemuAddress("rbd/busy"))
               .await(() -> Files.exists(socket));
@@ -131,7 +131,7 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     private void qemuIo(String spec, String command) {
-      Tool.named("qemu-io").run("-f", "raw", "-c", command, rig.qemuAddress(spec)).expectSuccess();
+      ExternalTool.named("qemu-io").run("-f", "raw", "-c", command, rig.qemuAddress(spec)).expectSuccess();
     }
 
     /// The file system of `quiet`, which is edited here.
@@ -144,7 +144,7 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     private void fetch(String spec) {
-      Tool.named("qemu-img")
+      ExternalTool.named("qemu-img")
           .run(
               "dd", "-f", "raw", "bs=4M", "count=2", "if=" + rig.qemuAddress(spec), "of=" + image())
           .expectSuccess();
@@ -172,14 +172,14 @@ class OperationsOnCephIT extends OperationsSuite {
 
     @Override
     public String pool() {
-      return CephRig.POOL;
+      return CephTestCluster.POOL;
     }
 
     @Override
     public void write(String name) throws IOException {
       fetch("rbd/quiet");
       var file = Files.writeString(directory.resolve("file"), name + "\n");
-      Tool.named("debugfs")
+      ExternalTool.named("debugfs")
           .run("-w", "-R", "write %s %s".formatted(file, name), image())
           .expectSuccess();
       store();
@@ -188,7 +188,7 @@ class OperationsOnCephIT extends OperationsSuite {
     @Override
     public boolean holds(String uuid, String name) throws StorageSystemException {
       fetch(String.valueOf(system.details(uuid).get("rbd")));
-      return Tool.named("debugfs").run("-R", "cat " + name, image()).stdout().equals(name + "\n");
+      return ExternalTool.named("debugfs").run("-R", "cat " + name, image()).stdout().equals(name + "\n");
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.ceph;
 
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.rig.CephRig;
+import io.lumeo.testing.rig.CephTestCluster;
 import org.junit.jupiter.api.Tag;
 
 /// The same on Debian 13's Ceph 18: its daemons and its programs.
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("policies")
 class OperationsOnNewerCephIT extends OperationsOnCephIT {
   @Override
-  CephRig.Release release() {
-    return CephRig.Release.DEBIAN_13;
+  CephTestCluster.Release release() {
+    return CephTestCluster.Release.DEBIAN_13;
   }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.BootedDebian;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 @Tag("packaging")
 class AnsibleSetsUpAClusterIT {
-  private static final Path GIVEN = Repository.path(Path.of("packaging/ansible"));
+  private static final Path GIVEN = RepositoryPaths.path(Path.of("packaging/ansible"));
   private static final List<String> NAMES = List.of("one", "two", "three");
   private static final String ADMIN = "/var/lib/lumeofs-admin";
 
@@ -35,7 +35,7 @@ class AnsibleSetsUpAClusterIT {
 
   @TempDir Path directory;
   private final List<BootedDebian> debians = new ArrayList<>();
-  private Machines machines;
+  private NamespaceMachines machines;
 
   @AfterEach
   void switchOff() {
@@ -75,19 +75,19 @@ class AnsibleSetsUpAClusterIT {
     first.run("test", "!", "-e", ADMIN);
   }
 
-  private Tool.Result play(Path inventory, String... options) {
-    var command = new ArrayList<>(List.of(Tool.find("ansible-playbook").toString()));
+  private ExternalTool.Result play(Path inventory, String... options) {
+    var command = new ArrayList<>(List.of(ExternalTool.find("ansible-playbook").toString()));
     command.addAll(List.of(options));
-    return Tool.of(command)
+    return ExternalTool.of(command)
         .with("LC_ALL", "C.UTF-8")
         .with("ANSIBLE_HOME", directory.resolve("ansible").toString())
         .with("ANSIBLE_PIPELINING", "true")
-        .with("ANSIBLE_TIMEOUT", Long.toString(Timeouts.HANG.toSeconds()))
+        .with("ANSIBLE_TIMEOUT", Long.toString(TestTimeouts.HANG.toSeconds()))
         .with("ANSIBLE_PYTHON_INTERPRETER", "/usr/bin/python3")
         .with("ANSIBLE_PRIVATE_KEY_FILE", directory.resolve("key").toString())
         .with("ANSIBLE_HOST_KEY_CHECKING", "false")
         .with("ANSIBLE_SSH_COMMON_ARGS", "-F /dev/null -o UserKnownHostsFile=/dev/null")
-        .within(Timeouts.LONG_JOB)
+        .within(TestTimeouts.LONG_JOB)
         .run("--inventory", inventory, GIVEN.resolve("lumeofs.yaml"));
   }
 
@@ -98,15 +98,15 @@ class AnsibleSetsUpAClusterIT {
             .replace("lumeo.deb", debianPackage().toString());
     var model = directory.resolve("debian");
     BootedDebian.install(model, "adduser,apt,systemd,dbus,openssh-server,python3-apt,sudo");
-    Tool.named("ssh-keygen").run("-q", "-N", "", "-f", directory.resolve("key")).expectSuccess();
+    ExternalTool.named("ssh-keygen").run("-q", "-N", "", "-f", directory.resolve("key")).expectSuccess();
     Files.copy(
         directory.resolve("key.pub"),
         Files.createDirectories(model.resolve("root/.ssh")).resolve("authorized_keys"));
-    machines = new Machines(directory);
+    machines = new NamespaceMachines(directory);
     for (var name : NAMES) {
       var machine = machines.add(name);
       var tree = directory.resolve("root-of-" + name);
-      Tool.named("cp").run("--archive", model, tree).expectSuccess();
+      ExternalTool.named("cp").run("--archive", model, tree).expectSuccess();
       debians.add(BootedDebian.boot(tree, machine.enter()));
       debians.getLast().run("systemctl", "start", "ssh", "systemd-user-sessions");
       inventory = inventory.replace("192.0.2." + debians.size(), machine.address());
@@ -120,9 +120,9 @@ class AnsibleSetsUpAClusterIT {
       return Path.of(given).toAbsolutePath();
     }
     var dist = directory.resolve("dist");
-    Tool.of(List.of(Repository.path(Path.of("packaging/dist")).toString()))
+    ExternalTool.of(List.of(RepositoryPaths.path(Path.of("packaging/dist")).toString()))
         .with("JAVA_HOME", System.getProperty("java.home"))
-        .within(Timeouts.LONG_JOB)
+        .within(TestTimeouts.LONG_JOB)
         .run(dist)
         .expectSuccess();
     try (var packages = Files.newDirectoryStream(dist, "*.deb")) {

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class BackupScriptsIT {
 
   /// Gives the exit code.
   private int backUp(InProcessCluster cluster) throws IOException, InterruptedException {
-    var root = Repository.root();
+    var root = RepositoryPaths.root();
     var script =
         new ProcessBuilder(root.resolve("packaging/scripts/backup_metadata.sh").toString())
             .redirectErrorStream(true)

@@ -1,10 +1,10 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
-import io.lumeo.compatibility.PageRunner;
+import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,7 @@ class ClusterBackupIT {
 
   @Test
   void thePageDoesWhatItSays() throws IOException, InterruptedException {
-    var page = Repository.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
-    new PageRunner(scratch).run(Document.read(page));
+    var page = RepositoryPaths.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
+    new DocPageRunner(scratch).run(ExecutableDocPage.read(page));
   }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.backup.BackupDirectories;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,12 +75,12 @@ class ClusterBackupInABucketIT {
     assertThat(Files.mismatch(file, directory.resolve("back"))).isEqualTo(-1);
   }
 
-  private Tool.Result drill(String backup) {
+  private ExternalTool.Result drill(String backup) {
     return lumeo("cluster drill " + backup + " --report " + directory.resolve("report"));
   }
 
-  private Tool.Result lumeo(String line) {
-    return WholeCommand.runWith(variables, (Object[]) line.split(" ", -1));
+  private ExternalTool.Result lumeo(String line) {
+    return InProcessCli.runWith(variables, (Object[]) line.split(" ", -1));
   }
 
   private String ok(String line) {

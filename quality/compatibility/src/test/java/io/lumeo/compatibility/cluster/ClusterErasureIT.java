@@ -1,10 +1,10 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
-import io.lumeo.compatibility.PageRunner;
+import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterErasureIT {
   @Test
   void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
-    var page = Repository.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.ERASURE));
-    new PageRunner(directory).run(Document.read(page));
+    var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.ERASURE));
+    new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }
 }

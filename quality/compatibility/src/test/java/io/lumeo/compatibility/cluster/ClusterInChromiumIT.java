@@ -4,12 +4,12 @@ import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.compatibility.HostNetwork;
-import io.lumeo.compatibility.LumeoUp;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.compatibility.HostNetworkLock;
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ class ClusterInChromiumIT {
   void aStoppedDatanodeIsShownAndAVolumeExplained(@TempDir Path nodes, @TempDir Path directory)
       throws IOException {
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1)) {
-      WholeCommand.run(
+      InProcessCli.run(
               "volume",
               "create",
               "db",
@@ -66,18 +66,18 @@ class ClusterInChromiumIT {
           monitors: {pollInterval: 5s, maxPollInterval: 5s}
           """
               .formatted(directory, cluster.credentials()));
-      try (var _ = LumeoUp.in(directory)) {
+      try (var _ = LumeoUpProcess.in(directory)) {
         var browser =
-            Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
+            ExternalTool.of(List.of(ROOT.resolve("app/console/build").toString()))
                 .with("LUMEO_DIR", directory.toString())
                 .with("LUMEO_CLUSTER", "east")
                 .with("NO_COLOR", "1")
-                .within(Timeouts.LONG_JOB);
+                .within(TestTimeouts.LONG_JOB);
         if (Boolean.getBoolean("rewrite")) {
           browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
         }
         var visitor = browser;
-        HostNetwork.exclusively(() -> visitor.run("browse").expectSuccess());
+        HostNetworkLock.exclusively(() -> visitor.run("browse").expectSuccess());
       }
     }
   }

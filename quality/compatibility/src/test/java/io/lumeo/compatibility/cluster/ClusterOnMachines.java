@@ -9,8 +9,8 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.compatibility.cluster.Machines.Machine;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.compatibility.cluster.NamespaceMachines.Machine;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A cluster of real processes, each on one of [Machines]: 3 masters, 4 datanodes and 2 gateways.
+/// A cluster of real processes, each on one of [NamespaceMachines]: 3 masters, 4 datanodes and 2 gateways.
 final class ClusterOnMachines implements AutoCloseable {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
 
@@ -29,7 +29,7 @@ final class ClusterOnMachines implements AutoCloseable {
   /// it.
   private static final Integer ELECTION_MILLIS = Integer.getInteger("election");
 
-  private final Machines machines;
+  private final NamespaceMachines machines;
   private final Map<String, Machine> hosts = new TreeMap<>();
   private final Path logs;
   private ProcessCluster processes;
@@ -38,7 +38,7 @@ final class ClusterOnMachines implements AutoCloseable {
   ///
   /// @param logs the directory for what the processes have said
   ClusterOnMachines(Path dir, Path logs) {
-    this.machines = new Machines(dir);
+    this.machines = new NamespaceMachines(dir);
     this.logs = logs;
   }
 
@@ -57,7 +57,7 @@ final class ClusterOnMachines implements AutoCloseable {
     processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
     nodes().forEach(this::start);
     // The first node of a build creates the AOT cache, which takes minutes on a busy machine.
-    awaitThat(Timeouts.LONG_JOB, this::status);
+    awaitThat(TestTimeouts.LONG_JOB, this::status);
     awaitWhole();
   }
 
@@ -139,7 +139,7 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   void awaitThat(org.awaitility.core.ThrowingRunnable assertion) {
-    awaitThat(Timeouts.HANG, assertion);
+    awaitThat(TestTimeouts.HANG, assertion);
   }
 
   private void awaitThat(Duration timeout, org.awaitility.core.ThrowingRunnable assertion) {

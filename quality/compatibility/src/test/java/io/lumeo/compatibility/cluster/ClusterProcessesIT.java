@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.compatibility.LumeoUp;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,13 +52,13 @@ class ClusterProcessesIT {
         assertThat(proc.resolve("comm")).hasContent(names.get(node.id()));
         assertThat(Files.readString(proc.resolve("cmdline"))).startsWith(names.get(node.id()));
         var metrics =
-            Tool.named("curl")
+            ExternalTool.named("curl")
                 .run("-fsS", "http://%s/metrics".formatted(node.endpoint()))
                 .expectSuccess();
         var page = Files.writeString(directory.resolve("metrics"), metrics.stdout());
         // Operators know some names that its linter dislikes.
         assertThat(
-                Tool.named("sh")
+                ExternalTool.named("sh")
                     .run("-c", "promtool check metrics <\"$0\" 2>&1", page)
                     .stdout()
                     .lines())
@@ -77,7 +77,7 @@ class ClusterProcessesIT {
       }
 
       var logged =
-          Tool.named("sh")
+          ExternalTool.named("sh")
               .run(
                   "-c",
                   "cd \"$0\" && zcat *.log.2.gz && cat *.log.1 *.log",
@@ -96,19 +96,19 @@ class ClusterProcessesIT {
   private void rotateWhileItLogs(String address, long pid) throws IOException {
     var log = directory.resolve("logs/datanode-1.log");
     var rule =
-        Files.readString(Repository.path(Path.of("packaging/logrotate/lumeofs")))
+        Files.readString(RepositoryPaths.path(Path.of("packaging/logrotate/lumeofs")))
             .replace("/var/log/lumeofs", directory.resolve("logs").toString())
             .replace("su lumeo lumeo", "")
             .replaceFirst("systemctl kill --signal=(\\w+) .*", "kill -$1 " + pid);
     var file = Files.writeString(directory.resolve("logrotate.conf"), rule);
     var requests = "http://%s/api/v1/wal/cleanup#[1-1000000]".formatted(address);
-    try (var _ = Tool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
+    try (var _ = ExternalTool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
       for (int round = 0; round < 3; round++) {
         await()
-            .atMost(Timeouts.HANG)
+            .atMost(TestTimeouts.HANG)
             .until(() -> Files.exists(log) && Files.readString(log).contains("wal/cleanup"));
         if (round < 2) {
-          Tool.named("logrotate")
+          ExternalTool.named("logrotate")
               .run("--force", "--state", directory.resolve("rotations"), file)
               .expectSuccess();
         }
@@ -122,8 +122,8 @@ class ClusterProcessesIT {
     var address = LocalCluster.randomLoopback();
     List<ProcessHandle> children;
     try (var up = up("--address", address, "--restart-after", "1s")) {
-      WholeCommand.run("volume", "rename", "vol0", "kept", "--dir", directory).expectSuccess();
-      assertThat(LumeoUp.brief().run("cluster", "up", directory).stderr()).contains("is in use");
+      InProcessCli.run("volume", "rename", "vol0", "kept", "--dir", directory).expectSuccess();
+      assertThat(LumeoUpProcess.brief().run("cluster", "up", directory).stderr()).contains("is in use");
 
       ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
       up.await(() -> up.output().contains("gateway-1 is started again"));
@@ -134,7 +134,7 @@ class ClusterProcessesIT {
       up.kill();
     }
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .until(() -> children.stream().noneMatch(ClusterProcessesIT::runs));
 
     try (var up = up()) {
@@ -149,10 +149,10 @@ class ClusterProcessesIT {
     }
   }
 
-  private Tool.Background up(String... options) {
+  private ExternalTool.Background up(String... options) {
     var words = new ArrayList<Object>(List.of("cluster", "up", directory, "--rest", "0"));
     words.addAll(List.of(options));
-    var up = LumeoUp.brief().within(Timeouts.LONG_JOB).start(words.toArray());
+    var up = LumeoUpProcess.brief().within(TestTimeouts.LONG_JOB).start(words.toArray());
     return up.await(() -> up.output().contains(READY));
   }
 
@@ -160,7 +160,7 @@ class ClusterProcessesIT {
     return Long.parseLong(Files.readString(directory.resolve(node).resolve("pid")).strip());
   }
 
-  private static List<ProcessHandle> children(Tool.Background up) {
+  private static List<ProcessHandle> children(ExternalTool.Background up) {
     var children = ProcessHandle.of(up.pid()).orElseThrow().children().toList();
     assertThat(children).hasSizeGreaterThanOrEqualTo(9);
     return children;

@@ -1,9 +1,9 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.Document;
-import io.lumeo.compatibility.PageRunner;
+import io.lumeo.compatibility.ExecutableDocPage;
+import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,6 +25,6 @@ public class ClusterSetUpPagesIT {
   @FieldSource("PAGES")
   void aPageDoesWhatItSays(String page, @TempDir Path scratch)
       throws IOException, InterruptedException {
-    new PageRunner(scratch).run(Document.read(Repository.path(Path.of("docs", page))));
+    new DocPageRunner(scratch).run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));
   }
 }

@@ -2,10 +2,10 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.Document;
-import io.lumeo.compatibility.Document.Step;
-import io.lumeo.compatibility.PageRunner;
-import io.lumeo.testing.Repository;
+import io.lumeo.compatibility.ExecutableDocPage;
+import io.lumeo.compatibility.ExecutableDocPage.Step;
+import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -51,11 +51,11 @@ public static final String PAGE = "docs/tutorials/first-cluster.md";
   @Test
   void aFileSystemLosesNothingWhileOneProcessOfEachKindIsKilled(@TempDir Path scratch)
       throws Exception {
-    var tutorial = Document.read(Repository.path(Path.of(PAGE)));
+    var tutorial = ExecutableDocPage.read(RepositoryPaths.path(Path.of(PAGE)));
     assertThat(tutorial.script()).contains(UP + " &", "read_bytes_total", "kill -9", "cmp ");
 
     var steps = tutorial.steps().stream().flatMap(ClusterTutorialIT::withoutRestarts).toList();
-    new PageRunner(scratch).run(new Document(tutorial.file(), steps));
+    new DocPageRunner(scratch).run(new ExecutableDocPage(tutorial.file(), steps));
   }
 
   private static Stream<Step> withoutRestarts(Step step) {

@@ -7,15 +7,15 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
-import io.lumeo.compatibility.PageRunner;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ class ClusterUpgradeIT {
     try (var up = start()) {
       try (var client = clientOfAVolume(up);
           var admin = AdminClient.open(new ClusterAdminDirectory(cluster()).credentials());
-          var files = new FileLoad(admin, new Random(1))) {
+          var files = new FileLoadGenerator(admin, new Random(1))) {
         var s3 = clientOfABucket();
         s3.step();
         files.awaitProgress();
@@ -77,39 +77,39 @@ class ClusterUpgradeIT {
 
   @Test
   void theManualDoesWhatItSays() throws IOException, InterruptedException {
-    var page = Repository.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
-    new PageRunner(directory).run(Document.read(page));
+    var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
+    new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }
 
-  private Tool.Background start() {
-    return Tool.of(List.of(Launcher.path()))
+  private ExternalTool.Background start() {
+    return ExternalTool.of(List.of(Launcher.path()))
         .with("JAVA_HOME", System.getProperty("java.home"))
         .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-        .within(Timeouts.LONG_JOB)
+        .within(TestTimeouts.LONG_JOB)
         .start("cluster", "up", cluster(), "--restart-after", "1s");
   }
 
-  private PatientClient clientOfAVolume(Tool.Background up) throws IOException {
+  private ReconnectingQemuClient clientOfAVolume(ExternalTool.Background up) throws IOException {
     up.await(() -> Files.exists(cluster().resolve("server.json")));
-    lumeo("volume", "create", "db", PatientClient.VOLUME_BYTES).expectSuccess();
-    return new PatientClient(cluster().resolve("nbd.sock"), "db");
+    lumeo("volume", "create", "db", ReconnectingQemuClient.VOLUME_BYTES).expectSuccess();
+    return new ReconnectingQemuClient(cluster().resolve("nbd.sock"), "db");
   }
 
-  private PatientS3Client clientOfABucket() throws IOException {
+  private RetryingS3Client clientOfABucket() throws IOException {
     var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
     var endpoint = LocalCluster.open(new ClusterAdminDirectory(cluster())).s3Urls().getFirst();
-    return new PatientS3Client(endpoint + "/bucket", key, directory);
+    return new RetryingS3Client(endpoint + "/bucket", key, directory);
   }
 
-  private void scrubAndStop(Tool.Background up) {
+  private void scrubAndStop(ExternalTool.Background up) {
     assertThat(up.output()).doesNotContain("has failed", "was killed");
     lumeo("cluster", "scrub").expectSuccess();
-    Tool.named("kill").run(up.pid()).expectSuccess();
+    ExternalTool.named("kill").run(up.pid()).expectSuccess();
     assertThat(up.awaitEnd()).isZero();
   }
 
   private List<RollingUpgrade.UpgradeStep> restartAll() throws StorageSystemException {
-    var upgrade = Upgrades.of(new ClusterAdminDirectory(cluster()), this::stop);
+    var upgrade = TestUpgradeRunner.of(new ClusterAdminDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);
     return plan;
@@ -119,11 +119,11 @@ class ClusterUpgradeIT {
   private void stop(RollingUpgrade.UpgradeStep step) {
     var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
     var pid = cluster().resolve(step.node()).resolve("pid");
-    Tool.named("sh").run("-c", script, pid).expectSuccess();
+    ExternalTool.named("sh").run("-c", script, pid).expectSuccess();
   }
 
   /// Does `work` while `client` writes and reads, and snapshots are taken.
-  private <T> T underLoad(PatientClient client, Callable<T> work) throws Exception {
+  private <T> T underLoad(ReconnectingQemuClient client, Callable<T> work) throws Exception {
     var steps = new AtomicInteger();
     return during(
         work,
@@ -141,7 +141,7 @@ class ClusterUpgradeIT {
     Thread.ofPlatform().daemon().start(upgrade);
     var steps = new AtomicInteger();
     await()
-        .atMost(Timeouts.LONG_JOB)
+        .atMost(TestTimeouts.LONG_JOB)
         .pollInSameThread()
         .pollInterval(PACE)
         .until(() -> {
@@ -153,8 +153,8 @@ class ClusterUpgradeIT {
     return upgrade.get();
   }
 
-  private Tool.Result lumeo(Object... words) {
-    return WholeCommand.run(
+  private ExternalTool.Result lumeo(Object... words) {
+    return InProcessCli.run(
         Stream.concat(Stream.of(words), Stream.of("--dir", cluster())).toArray());
   }
 

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   /// Asks until a leader answers.
   <R extends Record> R call(AdminRequest<R> request) throws IOException {
-    return admin().call(request, ATTEMPT, Timeouts.HANG);
+    return admin().call(request, ATTEMPT, TestTimeouts.HANG);
   }
 
   ClusterStatus status() throws IOException {

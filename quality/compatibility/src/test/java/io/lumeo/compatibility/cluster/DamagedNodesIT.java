@@ -10,10 +10,10 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.InMemory;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -45,30 +45,30 @@ class DamagedNodesIT {
   private static final String DATANODE = "datanode-1";
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
 
   private final Random random = new Random(19);
   private final Map<String, List<byte[]>> contents = new TreeMap<>();
 
   @Test
-  void aDatanodeIsMendedAfterDamageToItsDataItsLogAndItsCertificate() throws IOException {
+  void aDatanodeIsRepairedAfterDamageToItsDataItsLogAndItsCertificate() throws IOException {
     damageADatanode("FLIP store.data|DELETION store.log|FLIP node.pem");
   }
 
   @Nightly
   @Test
-  void aDatanodeIsMendedAfterDamageToAnyFile() throws IOException {
+  void aDatanodeIsRepairedAfterDamageToAnyFile() throws IOException {
     damageADatanode(".*");
   }
 
   @Nightly
   @Test
-  void dataThatRotsWhileADatanodeRunsIsFoundAndMended() throws IOException {
+  void dataThatRotsWhileADatanodeRunsIsFoundAndRepaired() throws IOException {
     try (var cluster = filled(1)) {
       restart(cluster, DATANODE); // moves the data from the log to its place
       var block = requireNonNull(contents.get("volume")).getFirst();
-      assertThat(Damage.flipWithin(store(cluster).resolve("store.data"), block)).isPositive();
+      assertThat(FileCorruption.flipWithin(store(cluster).resolve("store.data"), block)).isPositive();
 
       expectWhole(cluster);
 
@@ -82,7 +82,7 @@ class DamagedNodesIT {
   void anyFileOfAStoreMayBeDamagedWhileItRuns() throws IOException {
     try (var cluster = filled(1)) {
       for (var file : files(store(cluster))) {
-        for (var damage : Damage.values()) {
+        for (var damage : FileCorruption.values()) {
           damage.inflict(file, random);
           expectVolumes(cluster);
           restart(cluster, DATANODE);
@@ -100,7 +100,7 @@ class DamagedNodesIT {
 
   @Nightly
   @Test
-  void aMasterIsMendedAfterDamageToAnyFile() throws IOException {
+  void aMasterIsRepairedAfterDamageToAnyFile() throws IOException {
     damageMasters(".*");
   }
 
@@ -133,7 +133,7 @@ class DamagedNodesIT {
     var node = cluster.nodes().layout().node(name);
     cluster.nodes().stop(name);
     for (var file : files(node.dataDirectory())) {
-      for (var damage : Damage.values()) {
+      for (var damage : FileCorruption.values()) {
         var what = damage + " " + String.valueOf(file.getFileName()).replaceAll("\\d+", "N");
         if (what.matches(wanted) && done.add(what)) {
           damage.inflict(file, random);
@@ -185,7 +185,7 @@ class DamagedNodesIT {
   }
 
   private byte[] write(ServedCluster cluster, int slot) throws IOException {
-    var bytes = Contents.random(random, BYTES);
+    var bytes = DeviceContents.random(random, BYTES);
     try (var device = cluster.connect("volume")) {
       device.writeThrough(slot * EXTENT, MemorySegment.ofArray(bytes));
     }
@@ -202,7 +202,7 @@ class DamagedNodesIT {
     for (var volume : contents.entrySet()) {
       try (var device = cluster.connect(volume.getKey())) {
         for (int slot = 0; slot < volume.getValue().size(); slot++) {
-          assertThat(Contents.read(device, slot * EXTENT, BYTES))
+          assertThat(DeviceContents.read(device, slot * EXTENT, BYTES))
               .isEqualTo(volume.getValue().get(slot));
         }
       }
@@ -223,7 +223,7 @@ class DamagedNodesIT {
                 slot.pid(), slot.generation(), DatanodeRequest.CLOSED, 0, BYTES);
         for (var replica : slot.current()) {
           try {
-            var data = cluster.admin().call(replica.address(), read, Timeouts.HANG);
+            var data = cluster.admin().call(replica.address(), read, TestTimeouts.HANG);
             assertThat(data.bytes().toArray(ValueLayout.JAVA_BYTE))
                 .as("extent %d on %s", slot.pid(), replica.node())
                 .isEqualTo(volume.getValue().get(slot.index()));

@@ -10,13 +10,13 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.cluster.FailureTimes.Step;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -93,13 +93,13 @@ class FailureTimesIT {
     }
 
     for (int index = 0; index <= extent; index++) {
-      assertThat(Contents.read(writer, index * EXTENT_BYTES, BLOCK_BYTES)).isEqualTo(block(index));
+      assertThat(DeviceContents.read(writer, index * EXTENT_BYTES, BLOCK_BYTES)).isEqualTo(block(index));
     }
     try (var device = connect(full)) {
-      assertThat(Contents.crc32c(device)).isEqualTo(checksum);
+      assertThat(DeviceContents.crc32c(device)).isEqualTo(checksum);
     }
     for (var name : PAGES) {
-      var page = Repository.path(Path.of(name));
+      var page = RepositoryPaths.path(Path.of(name));
       var renewed = times.putInto(page);
       if (Boolean.getBoolean("rewrite")) {
         Files.writeString(page, renewed);
@@ -118,12 +118,12 @@ class FailureTimesIT {
     try (var device = connect(full)) {
       var random = new Random(1);
       for (long offset = 0; offset < FULL_BYTES; offset += 1 << 20) {
-        device.write(offset, MemorySegment.ofArray(Contents.random(random, 1 << 20)));
+        device.write(offset, MemorySegment.ofArray(DeviceContents.random(random, 1 << 20)));
       }
       device.flush();
       cluster.awaitWhole();
       cluster.admin().call(new AdminRequest.SetMode(spare, NodeMode.IN_SERVICE));
-      return Contents.crc32c(device);
+      return DeviceContents.crc32c(device);
     }
   }
 
@@ -203,8 +203,8 @@ class FailureTimesIT {
     assertMarkedAsOld(victim);
 
     long applied = cluster.status().masters().appliedIndex();
-    long mended = mendLinks();
-    awaitStep(Step.LEADER_RECONNECTED_FOLLOWS, mended, () -> follows(victim, applied));
+    long repaired = repairLinks();
+    awaitStep(Step.LEADER_RECONNECTED_FOLLOWS, repaired, () -> follows(victim, applied));
     cluster.awaitWhole();
   }
 
@@ -213,7 +213,7 @@ class FailureTimesIT {
     writeToTheOpenExtent();
     times.note(Step.DATANODE_CUT_OFF_WRITE, cut);
 
-    mendLinks();
+    repairLinks();
     cluster.awaitWhole();
   }
 
@@ -249,9 +249,9 @@ class FailureTimesIT {
     return System.nanoTime();
   }
 
-  private long mendLinks() {
+  private long repairLinks() {
     long before = System.nanoTime();
-    cluster.nodes().forEach(node -> cluster.machine(node).mendLinks());
+    cluster.nodes().forEach(node -> cluster.machine(node).repairLinks());
     return before;
   }
 
@@ -268,7 +268,7 @@ class FailureTimesIT {
   }
 
   private static byte[] block(int extent) {
-    return Contents.random(new Random(extent), BLOCK_BYTES);
+    return DeviceContents.random(new Random(extent), BLOCK_BYTES);
   }
 
   private List<String> holdersOfTheOpenExtent() throws IOException {
@@ -289,13 +289,13 @@ class FailureTimesIT {
 
   private void assertMarkedAsOld(String master) {
     var url = "http://%s/api/v1/cluster/status".formatted(cluster.endpoint(master));
-    assertThat(Tool.named("curl").run("-fsS", "--noproxy", "*", url).expectSuccess().stdout())
+    assertThat(ExternalTool.named("curl").run("-fsS", "--noproxy", "*", url).expectSuccess().stdout())
         .contains("\"stale\":true");
   }
 
   private void awaitStep(Step step, long sinceNanos, Callable<Boolean> hasCome) {
     await(step.name())
-        .atMost(Timeouts.HANG)
+        .atMost(TestTimeouts.HANG)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(LOOK_AGAIN)

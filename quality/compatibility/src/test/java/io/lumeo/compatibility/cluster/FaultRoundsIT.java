@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Real processes with real TCP and ext4, under load, and one fault after another: `kill -9`,
 /// SIGSTOP, partitions, full disks and power cuts. What the clients saw must be linearizable for
 /// each block, and so must what every replica of a snapshot holds. Beside the volume there is a
-/// [FileLoad].
+/// [FileLoadGenerator].
 ///
 /// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
 /// begins while the cluster still heals. A round that begins with a whole cluster takes away one
@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("node")
 @Order(1)
 class FaultRoundsIT {
-  private static final int ROUNDS = Integer.getInteger("rounds", Repetitions.of(30, 100));
+  private static final int ROUNDS = Integer.getInteger("rounds", TestRepetitions.of(30, 100));
   private static final long SEED = Long.getLong("seed", 1);
   private static final String VOLUME = "registers";
 
@@ -71,7 +71,7 @@ class FaultRoundsIT {
   /// One fault in so many is long. A check has fewer, which pays for its upgrade.
   private static final int LONG_FAULTS = ROUNDS <= 30 ? 6 : 3;
 
-  private final History history = new History();
+  private final RegisterHistory history = new RegisterHistory();
   private final Random random = new Random(SEED);
   private final String volume = UUID.randomUUID().toString();
   private final Set<String> upgraded = new HashSet<>();
@@ -81,7 +81,7 @@ class FaultRoundsIT {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
-  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = InMemory.class) Path dir)
+  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException, StorageSystemException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
@@ -92,9 +92,9 @@ class FaultRoundsIT {
     try (var cluster = new ClusterOnMachines(dir, results)) {
       cluster.start(dir);
       createVolume(cluster);
-      var nemesis = new Nemesis(cluster, history, random);
+      var nemesis = new ClusterFaultInjector(cluster, history, random);
       try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random);
-          var files = new FileLoad(cluster.admin(), random)) {
+          var files = new FileLoadGenerator(cluster.admin(), random)) {
         files.awaitProgress();
         for (int round = 1; round <= ROUNDS; round++) {
           if (round % WHOLE_ROUNDS == 1) {
@@ -116,7 +116,7 @@ class FaultRoundsIT {
             files.answered(), files.failures().size());
       }
       assertThat(upgraded).as("upgraded nodes").isNotEmpty();
-      assertThat(nemesis.counts()).containsOnlyKeys(Nemesis.Kind.values());
+      assertThat(nemesis.counts()).containsOnlyKeys(ClusterFaultInjector.Kind.values());
       assertThat(failovers).as("rounds with writes while a node was away").isPositive();
       System.out.printf(
           "%d rounds from seed %d, %s; %d failovers, %d large changes; %d operations and %d"
@@ -140,7 +140,7 @@ class FaultRoundsIT {
       throws IOException, StorageSystemException {
     cluster.awaitWhole();
     var upgrade =
-        Upgrades.of(
+        TestUpgradeRunner.of(
             cluster.directory(),
             step -> {
               history.fault("upgrade " + step.node());
@@ -169,7 +169,7 @@ class FaultRoundsIT {
   }
 
   private void strike(
-      int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
+      int round, ClusterOnMachines cluster, ClusterFaultInjector nemesis, RegisterClients clients)
       throws IOException {
     var remedy = nemesis.strike(round % BLACKOUT_ROUNDS == 0);
     var snapshot =
@@ -184,7 +184,7 @@ class FaultRoundsIT {
   }
 
   private void failOver(
-      int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
+      int round, ClusterOnMachines cluster, ClusterFaultInjector nemesis, RegisterClients clients)
       throws IOException {
     awaitWrites(cluster, clients.writeToEachExtentFromNow(), "before round " + round);
     cluster.awaitWhole();
@@ -230,7 +230,7 @@ class FaultRoundsIT {
   }
 
   private void end(
-      int round, Nemesis.Remedy remedy, ClusterOnMachines cluster, RegisterClients clients)
+      int round, ClusterFaultInjector.Remedy remedy, ClusterOnMachines cluster, RegisterClients clients)
       throws IOException {
     cluster.assertAllRun();
     history.fault("end of round " + round);
@@ -318,7 +318,7 @@ class FaultRoundsIT {
   }
 
   private void assertLinearizable() {
-    assertThat(Linearizability.anomalies(history.operations()))
+    assertThat(LinearizabilityChecker.anomalies(history.operations()))
         .as("anomalies; see target/faults/%d", SEED)
         .isEmpty();
   }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("gateway")
 @Tag("node")
 class FileSystemsOnAClusterIT extends FileSystemsOnOurExportIT {
-  @RegisterExtension static final Outages OUTAGES = new Outages(2, 4 << 20);
+  @RegisterExtension static final ClusterWithOutages OUTAGES = new ClusterWithOutages(2, 4 << 20);
 
   @Override
   public ServedVolumes serveIn(Path directory) throws IOException {

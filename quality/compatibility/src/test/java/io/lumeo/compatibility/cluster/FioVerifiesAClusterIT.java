@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("gateway")
 @Tag("node")
 class FioVerifiesAClusterIT extends FioVerifiesOurExportIT {
-  @RegisterExtension static final Outages OUTAGES = new Outages(3, 8 << 20);
+  @RegisterExtension static final ClusterWithOutages OUTAGES = new ClusterWithOutages(3, 8 << 20);
 
   @Override
   public ServedVolumes serveIn(Path directory) throws IOException {

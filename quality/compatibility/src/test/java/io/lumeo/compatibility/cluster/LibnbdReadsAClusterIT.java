@@ -2,9 +2,9 @@ package io.lumeo.compatibility.cluster;
 
 import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.compatibility.pool.LibnbdReadsOurExportIT;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gateway")
 @Tag("node")
 class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
-  @RegisterExtension static final Outages OUTAGES = new Outages(1, 512 << 10);
+  @RegisterExtension static final ClusterWithOutages OUTAGES = new ClusterWithOutages(1, 512 << 10);
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path nodes;
 
   @Override
   public ServedVolumes serveIn(Path directory) throws IOException {
-    return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(nodes, 1);
+    return TestRepetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(nodes, 1);
   }
 
   @Nightly

@@ -8,10 +8,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.cluster.backup.BackupDirectories;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MasterRecoveryIT {
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
   private static final long EXTENT = ExtentGeometry.STANDARD.extentBytes();
-  private static final byte[] BLOCK = Contents.random(new Random(39), 4096);
+  private static final byte[] BLOCK = DeviceContents.random(new Random(39), 4096);
 
   @TempDir Path directory;
 
@@ -44,7 +44,7 @@ class MasterRecoveryIT {
       write(cluster, "old", 0);
       MASTERS.forEach(cluster::stop);
       for (var master : MASTERS) {
-        Tool.named("cp").run("-a", directory(master), directory.resolve(master)).expectSuccess();
+        ExternalTool.named("cp").run("-a", directory(master), directory.resolve(master)).expectSuccess();
       }
       MASTERS.forEach(cluster::start);
       cluster.awaitReady();
@@ -126,7 +126,7 @@ class MasterRecoveryIT {
   private void offline(String master, String... command) {
     var arguments = new ArrayList<Object>(List.of(command));
     arguments.addAll(List.of(directory.resolve("export"), "-config", config(master)));
-    Tool.of(List.of(Launcher.path(), "cluster"))
+    ExternalTool.of(List.of(Launcher.path(), "cluster"))
         .with("JAVA_HOME", System.getProperty("java.home"))
         .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
         .run(arguments.toArray())
@@ -150,7 +150,7 @@ class MasterRecoveryIT {
   private static byte[] read(ProcessCluster cluster, String volume, long offset)
       throws IOException {
     try (var device = connect(cluster, volume)) {
-      return Contents.read(device, offset, BLOCK.length);
+      return DeviceContents.read(device, offset, BLOCK.length);
     }
   }
 

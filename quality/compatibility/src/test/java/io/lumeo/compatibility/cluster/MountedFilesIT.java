@@ -7,13 +7,13 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
-import io.lumeo.testing.rig.OwnMounts;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ class MountedFilesIT {
           --inh-caps +dac_read_search --ambient-caps +dac_read_search "$@"
       """;
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path nodes;
 
   @Test
@@ -50,7 +50,7 @@ class MountedFilesIT {
     withCluster(
         directory,
         scratch -> {
-          Tool.named("chown").run("-R", "65534:65534", scratch).expectSuccess();
+          ExternalTool.named("chown").run("-R", "65534:65534", scratch).expectSuccess();
           run(List.of("sh", "-c", AS_NOBODY, "sh"), "read_write", scratch);
         });
   }
@@ -73,7 +73,7 @@ class MountedFilesIT {
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFileStore.open(admin)) {
       files.put("implied/by/a/file", InputStream.nullInputStream());
-      Tool.named("cp").run("-r", cluster.credentials(), scratch.resolve("admin")).expectSuccess();
+      ExternalTool.named("cp").run("-r", cluster.credentials(), scratch.resolve("admin")).expectSuccess();
 
       work.accept(scratch);
 
@@ -84,14 +84,14 @@ class MountedFilesIT {
   }
 
   private static void run(List<String> as, String part, Path scratch) {
-    var words = new ArrayList<>(OwnMounts.with("--pid", "--fork", "--kill-child", "--mount-proc"));
+    var words = new ArrayList<>(PrivateMountNamespace.with("--pid", "--fork", "--kill-child", "--mount-proc"));
     words.addAll(as);
-    Tool.of(words)
-        .within(Timeouts.LONG_JOB)
+    ExternalTool.of(words)
+        .within(TestTimeouts.LONG_JOB)
         .with("LC_ALL", "C.UTF-8")
         .with("JAVA_HOME", System.getProperty("java.home"))
         .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-        .run(Repository.path(SCRIPT).toAbsolutePath(), part, Launcher.path(), scratch)
+        .run(RepositoryPaths.path(SCRIPT).toAbsolutePath(), part, Launcher.path(), scratch)
         .expectSuccess();
   }
 }

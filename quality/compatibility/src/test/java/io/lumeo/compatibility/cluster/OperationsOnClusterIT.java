@@ -16,7 +16,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.tuning.ScratchLocation;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -44,11 +44,11 @@ class OperationsOnClusterIT extends OperationsSuite {
   private static final int BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   static Path nodes;
 
   @Override
-  public Place open(Path directory) throws Exception {
+  public Fixture open(Path directory) throws Exception {
     var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1);
     var options = Map.of("credentials", cluster.credentials().toString());
     var system =
@@ -71,7 +71,7 @@ class OperationsOnClusterIT extends OperationsSuite {
     system.apply(system.plan(create), ProgressMonitor.none());
   }
 
-  private static final class Served implements Place {
+  private static final class Served implements Fixture {
     private static final int BUSY_BLOCKS = 48;
 
     /// Leaves the processor to the suite.

@@ -8,9 +8,9 @@ import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ final class ProcessCluster implements AutoCloseable {
 
   private final LocalCluster layout;
   private final Function<String, List<String>> prefix;
-  private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
+  private final Map<String, ExternalTool.Background> running = new ConcurrentHashMap<>();
   private final Path logs;
   private final AdminClient admin;
 
@@ -92,7 +92,7 @@ final class ProcessCluster implements AutoCloseable {
     var command = new ArrayList<>(prefix.apply(node));
     command.add(Launcher.path());
     var process =
-        Tool.of(command)
+        ExternalTool.of(command)
             .with("JAVA_HOME", System.getProperty("java.home"))
             .with(Launcher.OPTIONS_VARIABLE, OPTIONS)
             .start(layout.arguments(layout.node(node)).toArray());
@@ -103,7 +103,7 @@ final class ProcessCluster implements AutoCloseable {
   void awaitReady() throws IOException {
     try {
       layout.awaitReady(
-          Timeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
+          TestTimeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
     } catch (StorageException.Failed e) {
       throw new AssertionError(e.getMessage() + "\n" + logs(), e);
     }
@@ -144,7 +144,7 @@ final class ProcessCluster implements AutoCloseable {
 
   void signal(List<String> nodes, String name) {
     var pids = nodes.stream().map(node -> process(node).pid());
-    Tool.of(List.of("kill", "-" + name)).run(pids.toArray()).expectSuccess();
+    ExternalTool.of(List.of("kill", "-" + name)).run(pids.toArray()).expectSuccess();
   }
 
   /// Fails with the end of its log if a process has ended by itself.
@@ -153,13 +153,13 @@ final class ProcessCluster implements AutoCloseable {
         assertThat(isAlive(process)).as(() -> node + " has ended:\n" + tail(process)).isTrue());
   }
 
-  Tool.Background process(String node) {
+  ExternalTool.Background process(String node) {
     return Objects.requireNonNull(running.get(node), node + " does not run");
   }
 
   /// Asks the leader, for as long as it takes to have one.
   <R extends Record> R call(AdminRequest<R> request) throws IOException {
-    return admin.call(request, Duration.ofSeconds(15), Timeouts.HANG);
+    return admin.call(request, Duration.ofSeconds(15), TestTimeouts.HANG);
   }
 
   String leader() throws IOException {
@@ -181,10 +181,10 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   /// Runs a command, such as `volume list`, on the cluster, in the test's own process.
-  Tool.Result run(Object... words) {
+  ExternalTool.Result run(Object... words) {
     var all = new ArrayList<Object>(List.of(words));
     all.addAll(List.of("--dir", layout.directory().path()));
-    return WholeCommand.run(all.toArray());
+    return InProcessCli.run(all.toArray());
   }
 
   /// What the nodes that run have logged since their start.
@@ -201,12 +201,12 @@ final class ProcessCluster implements AutoCloseable {
     admin.close();
   }
 
-  private static String tail(Tool.Background process) {
+  private static String tail(ExternalTool.Background process) {
     var lines = process.output().lines().toList();
     return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
   }
 
-  private static boolean isAlive(Tool.Background process) {
+  private static boolean isAlive(ExternalTool.Background process) {
     return ProcessHandle.of(process.pid()).isPresent();
   }
 }

@@ -11,11 +11,11 @@ import com.sun.net.httpserver.HttpServer;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.compatibility.WebProgram;
-import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.compatibility.ExternalHttpService;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -44,9 +44,9 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("node")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrometheusWatchesAClusterIT {
-  private static final Path GIVEN = Repository.path(Path.of("docs/prometheus"));
-  private static final Path BOARDS = Repository.path(Path.of("docs/grafana"));
-  private static final Path MANUAL = Repository.path(Path.of("docs/how-to/cluster-monitoring.md"));
+  private static final Path GIVEN = RepositoryPaths.path(Path.of("docs/prometheus"));
+  private static final Path BOARDS = RepositoryPaths.path(Path.of("docs/grafana"));
+  private static final Path MANUAL = RepositoryPaths.path(Path.of("docs/how-to/cluster-monitoring.md"));
   private static final String RULES = "lumeofs.rules.yaml";
   private static final String PROMETHEUS = "lumeofs.prometheus.yaml";
   private static final String ALERTMANAGER = "lumeofs.alertmanager.yaml";
@@ -56,14 +56,14 @@ class PrometheusWatchesAClusterIT {
   private Path directory;
   private InProcessCluster cluster;
   private GreenMail mail;
-  private WebProgram prometheus;
+  private ExternalHttpService prometheus;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path own) throws IOException {
+  void start(@TempDir(factory = TmpfsTempDirFactory.class) Path own) throws IOException {
     directory = own;
     cluster = own(InProcessCluster.start(directory.resolve("c"), 1, 2, 1));
     var smtp = new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP);
-    smtp.setServerStartupTimeout(Timeouts.HANG.toMillis());
+    smtp.setServerStartupTimeout(TestTimeouts.HANG.toMillis());
     mail = new GreenMail(smtp);
     mail.start();
     open.push(mail::stop);
@@ -80,9 +80,9 @@ class PrometheusWatchesAClusterIT {
   @Test
   void theLintersAcceptTheFilesAndEachRuleFiresWhenItShould() throws IOException {
     var tests = GIVEN.resolve("lumeofs.rules.test.yaml");
-    Tool.named("promtool").run("check", "config", GIVEN.resolve(PROMETHEUS)).expectSuccess();
-    Tool.named("promtool").run("test", "rules", tests).expectSuccess();
-    Tool.named("amtool").run("check-config", GIVEN.resolve(ALERTMANAGER)).expectSuccess();
+    ExternalTool.named("promtool").run("check", "config", GIVEN.resolve(PROMETHEUS)).expectSuccess();
+    ExternalTool.named("promtool").run("test", "rules", tests).expectSuccess();
+    ExternalTool.named("amtool").run("check-config", GIVEN.resolve(ALERTMANAGER)).expectSuccess();
 
     var alerts = found("(?<=- alert: )\\w+", GIVEN.resolve(RULES));
     assertThat(found("(?<=alertname: )\\w+", tests)).hasSameElementsAs(alerts);
@@ -160,7 +160,7 @@ class PrometheusWatchesAClusterIT {
 
   private JsonNode ask(String query) {
     return JsonMapper.shared()
-        .readTree(prometheus.await("/api/v1/query?query=" + WebProgram.encoded(query), _ -> true));
+        .readTree(prometheus.await("/api/v1/query?query=" + ExternalHttpService.encoded(query), _ -> true));
   }
 
   /// Starts one, and returns its port.
@@ -180,16 +180,16 @@ class PrometheusWatchesAClusterIT {
     return server.getAddress().getPort();
   }
 
-  private WebProgram alertmanager(int webhookPort) throws IOException {
+  private ExternalHttpService alertmanager(int webhookPort) throws IOException {
     var configuration =
         given(ALERTMANAGER)
             .replace("mail.example.org:587", "127.0.0.1:" + mail.getSmtp().getPort())
             .replace("smtp_require_tls: true", "smtp_require_tls: false")
             .replace("https://chat.example.org", "http://127.0.0.1:" + webhookPort)
             .replace(": 10s", ": 1s");
-    int port = WebProgram.freePort();
-    return WebProgram.ready(
-        Tool.named("prometheus-alertmanager")
+    int port = ExternalHttpService.freePort();
+    return ExternalHttpService.ready(
+        ExternalTool.named("prometheus-alertmanager")
             .start(
                 "--config.file="
                     + Files.writeString(directory.resolve(ALERTMANAGER), configuration),
@@ -199,7 +199,7 @@ class PrometheusWatchesAClusterIT {
         port);
   }
 
-  private WebProgram prometheus(WebProgram alertmanager) throws IOException {
+  private ExternalHttpService prometheus(ExternalHttpService alertmanager) throws IOException {
     Files.writeString(
         directory.resolve(RULES), given(RULES).replaceAll("(interval|for): (30s|2m)", "$1: 1s"));
     var configuration =
@@ -217,9 +217,9 @@ class PrometheusWatchesAClusterIT {
               "(?s)(lumeofs-%s\n.*?targets: )\\[.*?]".formatted(JsonRecordMapper.enumName(role)),
               "$1" + targets);
     }
-    int port = WebProgram.freePort();
-    return WebProgram.ready(
-        Tool.named("prometheus")
+    int port = ExternalHttpService.freePort();
+    return ExternalHttpService.ready(
+        ExternalTool.named("prometheus")
             .start(
                 "--config.file=" + Files.writeString(directory.resolve(PROMETHEUS), configuration),
                 "--storage.tsdb.path=" + directory.resolve("data"),

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("gateway")
 @Tag("node")
 class QemuReadsAClusterIT extends QemuReadsOurExportIT {
-  @RegisterExtension static final Outages OUTAGES = new Outages(1, 1 << 20);
+  @RegisterExtension static final ClusterWithOutages OUTAGES = new ClusterWithOutages(1, 1 << 20);
 
   @Override
   public ServedVolumes serveIn(Path directory) throws IOException {

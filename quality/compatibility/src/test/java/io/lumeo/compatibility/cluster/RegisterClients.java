@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -24,13 +24,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /// NBD clients that read and write the blocks of one volume through all its gateways at once, and
-/// record a [History]. Each keeps to its gateway and connects again and again, so a gateway that
+/// record a [RegisterHistory]. Each keeps to its gateway and connects again and again, so a gateway that
 /// has been replaced is still asked, and one that waits takes over as soon as it may.
 ///
 /// A write that was not flushed may be lost, so what the history calls a write is a durable one.
 /// *Shared* blocks are written by all with FUA. Each other block has one owner, who writes several
 /// and then flushes; that is when a gateway has writes to send again. And each gateway has a client
-/// that now and then changes a [LargeRange] of its own, and reads the probes of all.
+/// that now and then changes a [CrossExtentRange] of its own, and reads the probes of all.
 final class RegisterClients implements AutoCloseable {
   static final int BLOCK_BYTES = 4096;
   static final int EXTENTS = 3;
@@ -58,22 +58,22 @@ final class RegisterClients implements AutoCloseable {
     void on(NbdClient volume, Random random) throws IOException;
   }
 
-  private final History history;
+  private final RegisterHistory history;
   private final String volume;
   private final AtomicLong values = new AtomicLong();
   private final AtomicLongArray durableWritesByExtent = new AtomicLongArray(EXTENTS);
-  private final List<LargeRange> ranges;
+  private final List<CrossExtentRange> ranges;
   private final List<Thread> threads = new ArrayList<>();
   private final Set<NbdClient> connections = ConcurrentHashMap.newKeySet();
   private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
   private volatile boolean stopping;
 
-  RegisterClients(History history, String volume, List<SocketAddress> gateways, Random random) {
+  RegisterClients(RegisterHistory history, String volume, List<SocketAddress> gateways, Random random) {
     this.history = history;
     this.volume = volume;
     this.ranges =
         IntStream.range(0, gateways.size())
-            .mapToObj(at -> new LargeRange(history, SMALL_BLOCKS + at * LargeRange.PROBES, at + 1))
+            .mapToObj(at -> new CrossExtentRange(history, SMALL_BLOCKS + at * CrossExtentRange.PROBES, at + 1))
             .toList();
     for (int number = 0; number < gateways.size(); number++) {
       var gateway = gateways.get(number);
@@ -138,7 +138,7 @@ final class RegisterClients implements AutoCloseable {
 
   /// The durable writes and zeroings of large ranges.
   long largeChanges() {
-    return ranges.stream().mapToLong(LargeRange::durableChanges).sum();
+    return ranges.stream().mapToLong(CrossExtentRange::durableChanges).sum();
   }
 
   @Override
@@ -148,7 +148,7 @@ final class RegisterClients implements AutoCloseable {
     for (var connection : connections) {
       connection.close();
     }
-    assertThat(threads).allSatisfy(thread -> assertThat(thread.join(Timeouts.HANG)).isTrue());
+    assertThat(threads).allSatisfy(thread -> assertThat(thread.join(TestTimeouts.HANG)).isTrue());
     assertThat(bugs).isEmpty();
   }
 
@@ -209,7 +209,7 @@ final class RegisterClients implements AutoCloseable {
 
   /// Reads count only once they are flushed too: they may show an earlier write that was not.
   private void useOwned(NbdClient client, Random random, int first) throws IOException {
-    var pending = new ArrayList<History.Pending>();
+    var pending = new ArrayList<RegisterHistory.Pending>();
     var completions = new ArrayList<Runnable>();
     try {
       for (int block : random.ints(first, first + OWNED_BLOCKS).distinct().limit(4).toArray()) {
@@ -228,14 +228,14 @@ final class RegisterClients implements AutoCloseable {
       pause(random, PACE.multipliedBy(4));
       client.flush();
     } catch (IOException e) {
-      pending.forEach(History.Pending::failed);
+      pending.forEach(RegisterHistory.Pending::failed);
       throw e;
     }
     completions.forEach(Runnable::run);
   }
 
   /// Reads first, so that it sees what the faults since the last change have left of that.
-  private void useLarge(NbdClient client, Random random, LargeRange own) throws IOException {
+  private void useLarge(NbdClient client, Random random, CrossExtentRange own) throws IOException {
     long invoked = history.now();
     var seen = new long[probes()];
     for (int at = 0; at < seen.length; at++) {
@@ -254,11 +254,11 @@ final class RegisterClients implements AutoCloseable {
   }
 
   private int probes() {
-    return ranges.size() * LargeRange.PROBES;
+    return ranges.size() * CrossExtentRange.PROBES;
   }
 
-  private LargeRange rangeOf(int probe) {
-    return ranges.get((probe - SMALL_BLOCKS) / LargeRange.PROBES);
+  private CrossExtentRange rangeOf(int probe) {
+    return ranges.get((probe - SMALL_BLOCKS) / CrossExtentRange.PROBES);
   }
 
   private long read(NbdClient client, int block) throws IOException {

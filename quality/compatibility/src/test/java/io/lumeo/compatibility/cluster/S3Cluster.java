@@ -3,9 +3,9 @@ package io.lumeo.compatibility.cluster;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
   /// An access key.
   public record Key(String id, String secret) {
     /// From what `lumeo access-key create` has printed.
-    static Key of(Tool.Result created) {
+    static Key of(ExternalTool.Result created) {
       var values =
           created.expectSuccess().stdout().lines().map(line -> line.split("=", 2)[1]).toList();
       return new Key(values.getFirst(), values.getLast());
@@ -33,7 +33,7 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     LocalCluster.create(own, new LocalCluster.ClusterTopology(1, 1, 2, address)).withS3();
     var certificate = directory.resolve("s3.pem");
     var key = directory.resolve("s3.key");
-    Tool.of(
+    ExternalTool.of(
             List.of(
                 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
                     .split(" ", -1)))
@@ -75,8 +75,8 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     return Files.readString(nodes.directory().resolve("logs/" + name + ".jsonl"));
   }
 
-  public Tool.Result lumeo(String line) {
-    return WholeCommand.run(
+  public ExternalTool.Result lumeo(String line) {
+    return InProcessCli.run(
         Stream.concat(Stream.of(line.split(" ", -1)), Stream.of("--dir", nodes.directory()))
             .toArray());
   }
@@ -89,13 +89,13 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
   /// Where something is that only nightly tests need; it is fetched at the first time.
   public static Path fetched(String what) {
     var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
-    return Path.of(Tool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
+    return Path.of(ExternalTool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
   }
 
   /// A program that has a key in its environment.
-  public static Tool client(Key key, String... command) {
-    return Tool.of(List.of(command))
-        .within(Timeouts.LONG_JOB)
+  public static ExternalTool client(Key key, String... command) {
+    return ExternalTool.of(List.of(command))
+        .within(TestTimeouts.LONG_JOB)
         .with("AWS_ACCESS_KEY_ID", key.id())
         .with("AWS_SECRET_ACCESS_KEY", key.secret())
         .with("no_proxy", "*");

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.RequestInterceptor;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ final class ServedCluster extends ClusterVolumes {
   String lumeo(String command) {
     var words = new ArrayList<Object>(List.of(command.split(" ")));
     words.addAll(List.of("--dir", nodes.directory()));
-    return await().until(() -> WholeCommand.run(words.toArray()), it -> it.exit() == 0).stdout();
+    return await().until(() -> InProcessCli.run(words.toArray()), it -> it.exit() == 0).stdout();
   }
 
   /// Waits until all nodes are up, and every extent has all its replicas.

@@ -11,9 +11,9 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.testing.InMemory;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.SpaceExample;
+import io.lumeo.testing.SpaceAccountingExample;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -33,13 +33,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("datanode")
 @Tag("store")
 class SpaceOfARealClusterIT {
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
 
   @Test
   void theReplayProfileGivesTheEightRows() throws IOException {
     try (var cluster = new Real(directory)) {
-      new SpaceExample(cluster).inTheReplayProfile();
+      new SpaceAccountingExample(cluster).inTheReplayProfile();
     }
   }
 
@@ -47,11 +47,11 @@ class SpaceOfARealClusterIT {
   @Test
   void theStrictProfileFreesOnlyWhatIsAcknowledgedAndChargesACloneAtOnce() throws IOException {
     try (var cluster = new Real(directory)) {
-      new SpaceExample(cluster).inTheStrictProfile();
+      new SpaceAccountingExample(cluster).inTheStrictProfile();
     }
   }
 
-  private static final class Real implements SpaceExample.Cluster, Closeable {
+  private static final class Real implements SpaceAccountingExample.Cluster, Closeable {
     private final Map<String, DatanodeRequest.SetProvisioning> withheld = new ConcurrentHashMap<>();
     private final Map<String, Consumer<DatanodeRequest.SetProvisioning>> deliveries =
         new ConcurrentHashMap<>();
@@ -61,7 +61,7 @@ class SpaceOfARealClusterIT {
       cluster = ServedCluster.in(directory, 1, 2, this::withholding);
       var nodes = cluster.nodes();
       nodes.stop("master-1");
-      nodes.start(JsonRecordMapper.with(nodes.layout().node("master-1"), "timings", SpaceExample.TIMINGS));
+      nodes.start(JsonRecordMapper.with(nodes.layout().node("master-1"), "timings", SpaceAccountingExample.TIMINGS));
       nodes.awaitReady();
     }
 
@@ -114,7 +114,7 @@ class SpaceOfARealClusterIT {
     }
 
     @Override
-    public void eventually(SpaceExample.Check check) {
+    public void eventually(SpaceAccountingExample.Check check) {
       await().untilAsserted(check::run);
     }
 

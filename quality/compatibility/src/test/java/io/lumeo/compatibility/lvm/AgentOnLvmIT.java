@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Durations.ONE_SECOND;
 
 import io.lumeo.agent.watch.AgentMonitoring;
-import io.lumeo.compatibility.FastTime;
+import io.lumeo.compatibility.AcceleratedClock;
 import io.lumeo.compatibility.HostShell;
-import io.lumeo.compatibility.ToldAlerts;
+import io.lumeo.compatibility.RecordingWebhook;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
 import io.lumeo.forecasts.TimeSeriesStore;
@@ -59,18 +59,18 @@ class AgentOnLvmIT {
 
   private final StringBuilder said = new StringBuilder();
   private LvmGuest guest;
-  private ToldAlerts alerts;
+  private RecordingWebhook alerts;
   private HostShell shell;
   private Thread agent;
 
   @BeforeAll
   void startTheAgent() throws IOException {
     guest = LvmGuest.boot(directory, 704, 101, 41, 40);
-    alerts = ToldAlerts.open();
+    alerts = RecordingWebhook.open();
     prepare();
     Files.writeString(directory.resolve("lumeo.yaml"), configuration());
     rememberTheLastDays();
-    shell = new HostShell(guest.rig, directory, new FastTime(SPEED), AgentMonitoring.factory("test"));
+    shell = new HostShell(guest.rig, directory, new AcceleratedClock(SPEED), AgentMonitoring.factory("test"));
     shell.run("lumeo pool create --data-size 256MiB --dir " + elsewhere(), "another pool");
     agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
   }
@@ -216,7 +216,7 @@ class AgentOnLvmIT {
     var script =
         "for i in $(seq 20); do if %s; then exit 0; fi; sleep 0.5; done; exit 1"
             .formatted(condition.formatted(words));
-    var end = System.nanoTime() + ToldAlerts.PATIENCE.toNanos();
+    var end = System.nanoTime() + RecordingWebhook.TIMEOUT.toNanos();
     while (guest.rig.shell(script).exit() != 0) {
       assertThat(System.nanoTime())
           .as("the end of patience: %s%n%s", script, alerts)
@@ -254,7 +254,7 @@ class AgentOnLvmIT {
   private List<String> awaitDone(String filter) {
     try {
       return Awaitility.await(filter)
-          .atMost(ToldAlerts.PATIENCE)
+          .atMost(RecordingWebhook.TIMEOUT)
           .pollInterval(ONE_SECOND)
           .until(() -> reasons(filter, "done"), done -> !done.isEmpty());
     } catch (ConditionTimeoutException late) {
@@ -421,7 +421,7 @@ class AgentOnLvmIT {
 
   @Test
   void whatDmeventdExtendsIsLeftToIt() throws InterruptedException {
-    guest.rig.letDmeventdWatch();
+    guest.rig.enableDmeventd();
     guest.shell(
         """
         dmeventd -d >/run/dmeventd 2>&1 &

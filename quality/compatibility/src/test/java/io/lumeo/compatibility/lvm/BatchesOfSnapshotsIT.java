@@ -2,7 +2,7 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.pool.KernelPool;
 import io.lumeo.compatibility.pool.OpenPool;
 import io.lumeo.testing.rig.ThinTools;
@@ -59,7 +59,7 @@ class BatchesOfSnapshotsIT {
         assertThat(kernel.sha256(id)).as("device %d there", id).isEqualTo(before.get(id));
       }
       for (int id : overwritten) {
-        var bytes = Contents.random(new Random(id), SIZE / 2 + 4096);
+        var bytes = DeviceContents.random(new Random(id), SIZE / 2 + 4096);
         var source = Files.write(directory.resolve("payload-" + id), bytes);
         kernel.write(id, BLOCK / 2, source);
       }
@@ -104,7 +104,7 @@ class BatchesOfSnapshotsIT {
   private static void write(OpenPool open, int id, int offset, int length, int seed)
       throws IOException {
     try (var device = open.device(id, SIZE)) {
-      device.write(offset, MemorySegment.ofArray(Contents.random(new Random(seed), length)));
+      device.write(offset, MemorySegment.ofArray(DeviceContents.random(new Random(seed), length)));
     }
   }
 
@@ -113,7 +113,7 @@ class BatchesOfSnapshotsIT {
     for (var details : open.pool().devices()) {
       int id = details.id().value();
       try (var device = open.device(id, SIZE)) {
-        digests.put(id, Contents.sha256(device));
+        digests.put(id, DeviceContents.sha256(device));
       }
     }
     assertThat(digests).hasSize(SNAPSHOTS + 4);

@@ -15,8 +15,8 @@ import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.testing.ScriptedCommands;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ class DiskInspectionIT {
     var processors = processors();
     for (var order : List.of(processors, processors.reversed())) {
       var container =
-          ScriptedCommands.answering(command -> {
+          ScriptedCommandRunner.answering(command -> {
             var words = new ArrayList<>(List.of("taskset", "-c", order.getFirst()));
             words.addAll(List.of("unshare", "--mount", "taskset", "-c", order.getLast()));
             assertThat(command.arguments())
@@ -69,7 +69,7 @@ class DiskInspectionIT {
   @Test
   void aDestroyedSuperblockIsDamageAndAnUnknownFeatureIsNot() throws Exception {
     var image = PartitionedDisk.image(directory);
-    Tool.named("debugfs")
+    ExternalTool.named("debugfs")
         .run("-w", "-R", "feature FEATURE_I30", image + "?offset=2097152")
         .expectSuccess();
     var tooNew = inspect(LocalCommandRunner.direct(), image, directory);
@@ -108,7 +108,7 @@ class DiskInspectionIT {
         zero() { dd if=/dev/zero of=d seek="$1" count="$2" conv=notrunc; }
         table() { truncate -s 16M d; echo 1M,4M | sfdisk -q --no-tell-kernel -X "$1" d; }
         """;
-    Tool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
+    ExternalTool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
     var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
         new DeviceInspector(new HostCommandRunner(LocalCommandRunner.direct()), directory.resolve("look"))

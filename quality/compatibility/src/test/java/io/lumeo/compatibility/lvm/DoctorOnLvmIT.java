@@ -24,7 +24,7 @@ import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,12 +47,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("problem")
 class DoctorOnLvmIT {
   private static final Path SCRIPT =
-      Repository.path(
+      RepositoryPaths.path(
           Path.of("quality/compatibility/src/test/resources/io/lumeo/compatibility/sick-host.sh"));
 
   /// Their advice is followed: each task of maintenance, and an extension that has to be cut to
   /// fit.
-  private static final List<ProblemCode> MENDED =
+  private static final List<ProblemCode> REPAIRED =
       List.of(
           ProblemCode.GROUP_METADATA_DAMAGED,
           ProblemCode.DEVICE_GROWN,
@@ -124,7 +124,7 @@ class DoctorOnLvmIT {
   }
 
   @Test
-  void everyTroubleIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageSystemException {
+  void everyFaultIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
@@ -155,7 +155,7 @@ class DoctorOnLvmIT {
           .as("commands that were not planned")
           .noneMatch(text -> text.toString().contains("`"));
       everyChangeIsPlannedAsTyped(new HostShell(guest.rig, directory).through(unchanged), advice);
-      mend(guest, findings);
+      repair(guest, findings);
 
       var all = new ArrayList<>(findings);
       all.addAll(withOtherSettings(guest));
@@ -265,7 +265,7 @@ class DoctorOnLvmIT {
     }
   }
 
-  private static void mend(LvmGuest guest, List<Problem> findings) throws StorageSystemException {
+  private static void repair(LvmGuest guest, List<Problem> findings) throws StorageSystemException {
     guest.shell(
         """
         dmsetup resume vg-stuck
@@ -273,14 +273,14 @@ class DoctorOnLvmIT {
         rmdir /run/lvm-system/backup/astray
         """);
     guest.system.basicInventory();
-    for (var code : MENDED) {
+    for (var code : REPAIRED) {
       var change =
           Objects.requireNonNull(
               ChangeRemedyConverter.toChange(advice(findings, code, subject(code)).getFirst()));
       guest.system.apply(guest.system.planFromCachedState(change), ProgressMonitor.none());
     }
     var left = guest.examine().problems();
-    assertThat(MENDED)
+    assertThat(REPAIRED)
         .filteredOn(code -> find(left, code, subject(code)).isPresent())
         .as("not mended")
         .isEmpty();

@@ -15,8 +15,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ import java.util.function.UnaryOperator;
 public final class LvmGuest implements AutoCloseable {
   public static final long MIB = 1 << 20;
 
-  public final KernelRig rig;
+  public final UserModeLinuxGuest rig;
   private final Path directory;
   private final CommandRunner commands;
 
@@ -44,7 +44,7 @@ public final class LvmGuest implements AutoCloseable {
   public LvmSystem system;
   private int writers;
 
-  private LvmGuest(KernelRig rig, Path directory, CommandRunner commands) {
+  private LvmGuest(UserModeLinuxGuest rig, Path directory, CommandRunner commands) {
     this.rig = rig;
     this.directory = directory;
     this.commands = commands;
@@ -53,24 +53,24 @@ public final class LvmGuest implements AutoCloseable {
 
   /// @param diskMib the sizes of the disks; only the first is in the group
   public static LvmGuest boot(Path directory, long... diskMib) throws IOException {
-    return boot(directory, KernelRig::commands, diskMib);
+    return boot(directory, UserModeLinuxGuest::commands, diskMib);
   }
 
   /// A guest that is looked after with other programs than its own.
-  static LvmGuest boot(Path directory, Function<KernelRig, CommandRunner> commands, long... diskMib)
+  static LvmGuest boot(Path directory, Function<UserModeLinuxGuest, CommandRunner> commands, long... diskMib)
       throws IOException {
-    return boot(directory, KernelRig::boot, commands, diskMib);
+    return boot(directory, UserModeLinuxGuest::boot, commands, diskMib);
   }
 
   /// A guest with Debian 12's own kernel.
   static LvmGuest bootDebian12(Path directory, long... diskMib) throws IOException {
-    return boot(directory, KernelRig::bootDebian12, KernelRig::commands, diskMib);
+    return boot(directory, UserModeLinuxGuest::bootDebian12, UserModeLinuxGuest::commands, diskMib);
   }
 
   private static LvmGuest boot(
       Path directory,
-      Function<List<Path>, KernelRig> kernel,
-      Function<KernelRig, CommandRunner> commands,
+      Function<List<Path>, UserModeLinuxGuest> kernel,
+      Function<UserModeLinuxGuest, CommandRunner> commands,
       long... diskMib)
       throws IOException {
     var disks = new ArrayList<Path>();
@@ -147,7 +147,7 @@ public final class LvmGuest implements AutoCloseable {
 
   /// Runs a script that may fail, as somebody would by hand.
   @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
-  Tool.Result byHand(String script, Object... words) {
+  ExternalTool.Result byHand(String script, Object... words) {
     return rig.shell(prelude + script.formatted(words));
   }
 
@@ -169,8 +169,8 @@ public final class LvmGuest implements AutoCloseable {
         .orElseThrow(() -> new AssertionError("no volume vg/" + name));
   }
 
-  private GroupOnDisk onDisk() {
-    return GroupOnDisk.read(directory.resolve("disk0"));
+  private OnDiskVolumeGroup onDisk() {
+    return OnDiskVolumeGroup.read(directory.resolve("disk0"));
   }
 
   public String uuid(String name) {
@@ -205,7 +205,7 @@ public final class LvmGuest implements AutoCloseable {
     assertThat(output("dmsetup status vg-%s-tpool", pool)).contains(" ro ");
   }
 
-  private Tool.Result createThinDevices(String pool, long firstId, long lastId) {
+  private ExternalTool.Result createThinDevices(String pool, long firstId, long lastId) {
     return rig.run(
         "perl",
         "-e",

@@ -41,7 +41,7 @@ class LvmOfDebian13IT {
     try (var booted =
         LvmGuest.boot(directory, rig -> rig.commands(LvmTools.ofDebian13()), 2000, 200, 200)) {
       guest = booted;
-      guest.rig.letDmeventdWatch();
+      guest.rig.enableDmeventd();
       var version = guest.rig.commands(LvmTools.ofDebian13()).run(HostCommand.of("lvm", "version"));
       assertThat(version.stdout()).contains("2.03.31");
       growAndMergeClassic();

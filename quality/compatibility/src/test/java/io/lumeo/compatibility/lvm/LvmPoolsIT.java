@@ -10,7 +10,7 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,7 +145,7 @@ class LvmPoolsIT {
             "extend-pool-data",
             "set-discards",
             "set-discards");
-    var lvm = Tool.named("lvm");
+    var lvm = ExternalTool.named("lvm");
     for (var name : guest.backups()) {
       var file = directory.resolve("vgcfg").resolve(name);
       assertThat(lvm.run("vgcfgrestore", "--list", "-f", file, "vg").expectSuccess().stdout())

@@ -26,7 +26,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   private LvmGuest guest;
 
   @Override
-  public Place open(Path directory) throws Exception {
+  public Fixture open(Path directory) throws Exception {
     guest = LvmGuest.boot(directory, 1600, 100);
     guest.shell(
         """
@@ -61,7 +61,7 @@ class OperationsOnLvmIT extends OperationsSuite {
     expectACutPlanIsFoundAndFinished(((Host) place()).dyingHalfway());
   }
 
-  private record Host(LvmGuest guest) implements Place {
+  private record Host(LvmGuest guest) implements Fixture {
     @Override
     public StorageSystem system() {
       return guest.system;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ public final class PartitionedDisk {
         mkswap guest.swap
         dd if=guest.swap of=guest.img bs=1M seek=12 conv=notrunc
         """;
-    Tool.named("sh").run("-ec", script, "sh", directory).expectSuccess();
+    ExternalTool.named("sh").run("-ec", script, "sh", directory).expectSuccess();
     return directory.resolve("guest.img");
   }
 

@@ -7,7 +7,7 @@ import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.tuning.BenchmarkLimits;
 import io.lumeo.tuning.ScratchLocation;
 import io.lumeo.tuning.TuningReport;
@@ -83,7 +83,7 @@ class TuningIT {
   }
 
   private interface Measurement {
-    TuningReport take(StorageTuner tuner, KernelRig rig) throws IOException, StorageSystemException;
+    TuningReport take(StorageTuner tuner, UserModeLinuxGuest rig) throws IOException, StorageSystemException;
   }
 
   /// Runs a study, which must keep its results and leave the host as it was.

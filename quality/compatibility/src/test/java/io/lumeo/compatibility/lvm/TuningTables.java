@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.lvm;
 
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.testing.Repository;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ final class TuningTables {
 
   /// Puts what was measured between the marks of the page.
   static void write(String mark, String table) throws IOException {
-    var file = Repository.path(PAGE);
+    var file = RepositoryPaths.path(PAGE);
     Files.writeString(file, between(Files.readString(file), mark, table));
   }
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.SliceDevice;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.pool.FileSystemImage;
 import io.lumeo.compatibility.pool.OpenPool;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -43,7 +43,7 @@ class WeAcceptLvmsPoolIT {
     Window data;
     String volume;
     String snapshot;
-    try (var guest = KernelRig.boot(List.of(disk))) {
+    try (var guest = UserModeLinuxGuest.boot(List.of(disk))) {
       guest
           .shell(
               """
@@ -77,24 +77,24 @@ class WeAcceptLvmsPoolIT {
         var second = open.device(2, SIZE)) {
       assertThat(open.pool().devices()).hasSize(2);
       assertThat(open.pool().status().dataBlockBytes()).isEqualTo(128 << 10);
-      assertThat(Contents.sha256(first)).isEqualTo(volume);
-      assertThat(Contents.sha256(second)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(first)).isEqualTo(volume);
+      assertThat(DeviceContents.sha256(second)).isEqualTo(snapshot);
       FileSystemImage.expectFiles(
-          Contents.save(second, directory.resolve("before.ext4")),
+          DeviceContents.save(second, directory.resolve("before.ext4")),
           content,
           directory.resolve("files"));
 
       // LVM does not know this one; it must not mind it.
       open.pool().createSnapshot(new ThinId(4711), new ThinId(2));
       first.discard(0, SIZE);
-      Contents.load(directory.resolve("before.ext4"), first);
-      second.write(0, MemorySegment.ofArray(Contents.random(new Random(8), 1024)));
+      DeviceContents.load(directory.resolve("before.ext4"), first);
+      second.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(8), 1024)));
       first.flush();
-      ours = Contents.sha256(second);
+      ours = DeviceContents.sha256(second);
     }
     expectClean(disk, metadata);
 
-    try (var guest = KernelRig.boot(List.of(disk))) {
+    try (var guest = UserModeLinuxGuest.boot(List.of(disk))) {
       guest.shell("vgchange -q -ay -K vg").expectSuccess();
       assertThat(sha256(guest, "data")).isEqualTo(snapshot);
       assertThat(sha256(guest, "before")).isEqualTo(ours);
@@ -121,19 +121,19 @@ class WeAcceptLvmsPoolIT {
         var unknown = open.device(4711, SIZE)) {
       assertThat(open.pool().devices().stream().map(details -> details.id().value()))
           .containsExactly(1, 3, 4711);
-      assertThat(Contents.sha256(again)).isEqualTo(snapshot);
-      assertThat(Contents.sha256(unknown)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(again)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(unknown)).isEqualTo(snapshot);
     }
   }
 
-  private static String sha256(KernelRig guest, String volume) {
+  private static String sha256(UserModeLinuxGuest guest, String volume) {
     return guest.run("sha256sum", "/dev/vg/" + volume).expectSuccess().stdout().split(" ", 2)[0];
   }
 
   private void expectClean(Path disk, Window metadata) throws IOException {
     var copy = Files.createTempDirectory(directory, "tmeta").resolve("copy");
     try (var whole = FileDevice.open(disk, FileDevice.AccessMode.READ_ONLY)) {
-      ThinTools.expectClean(Contents.save(metadata.in(whole), copy));
+      ThinTools.expectClean(DeviceContents.save(metadata.in(whole), copy));
     }
   }
 
@@ -142,7 +142,7 @@ class WeAcceptLvmsPoolIT {
     /// `0 16384 linear 98:0 2048`: one line, as there is one segment.
     private static final Pattern LINEAR = Pattern.compile("0 (\\d+) linear \\d+:\\d+ (\\d+)");
 
-    static Window of(KernelRig guest, String name) {
+    static Window of(UserModeLinuxGuest guest, String name) {
       String table = guest.run("dmsetup", "table", name).expectSuccess().stdout().strip();
       var matcher = LINEAR.matcher(table);
       assertThat(matcher.matches()).as(table).isTrue();

@@ -8,9 +8,9 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.FileDevice.AccessMode;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.Tool;
-import io.lumeo.testing.rig.Mounts;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.TestMountCleaner;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ class FileDeviceOnRealDevicesIT {
     var loop = losetup("--find", "--show", backing.toString());
     try (var device = FileDevice.open(Path.of(loop), AccessMode.READ_WRITE)) {
       assertThat(device.sizeBytes()).isEqualTo(16 * MIB);
-      byte[] model = Contents.random(new Random(1), 16 * MIB);
+      byte[] model = DeviceContents.random(new Random(1), 16 * MIB);
       device.write(0, MemorySegment.ofArray(model));
       for (var mode : ZeroMode.values()) {
         int start = mode == ZeroMode.MAY_PUNCH ? 1_000_001 : 5_000_001;
@@ -48,7 +48,7 @@ class FileDeviceOnRealDevicesIT {
       device.discard(8 * MIB, MIB);
       Arrays.fill(model, 8 * MIB, 9 * MIB, (byte) 0);
       device.flush();
-      assertThat(Contents.read(device, 0, 16 * MIB)).isEqualTo(model);
+      assertThat(DeviceContents.read(device, 0, 16 * MIB)).isEqualTo(model);
       assertThat(device.isHole(8 * MIB, MIB)).isFalse();
       device.extents(
           0,
@@ -66,7 +66,7 @@ class FileDeviceOnRealDevicesIT {
       }
       losetup("--set-capacity", loop);
       device.extend(32 * MIB);
-      assertThat(Contents.read(device, 31 * MIB, MIB)).containsOnly(0);
+      assertThat(DeviceContents.read(device, 31 * MIB, MIB)).containsOnly(0);
     } finally {
       losetup("--detach", loop);
     }
@@ -80,8 +80,8 @@ class FileDeviceOnRealDevicesIT {
     var loop = losetup("--find", "--show", backing.toString());
     var point = Files.createDirectory(directory.resolve("mounted"));
     try {
-      Tool.named("mkfs.ext4").run("-q", loop).expectSuccess();
-      Tool.named("mount").run(loop, point).expectSuccess();
+      ExternalTool.named("mkfs.ext4").run("-q", loop).expectSuccess();
+      ExternalTool.named("mount").run(loop, point).expectSuccess();
       try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         assertThatThrownBy(file::lockExclusively)
             .isInstanceOf(StorageException.Busy.class)
@@ -89,14 +89,14 @@ class FileDeviceOnRealDevicesIT {
                 "backing is in use through a loop device: %s is in use: it is mounted at %s; unmount it",
                 loop, point);
       } finally {
-        Mounts.unmount(point);
+        TestMountCleaner.unmount(point);
       }
       try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         file.lockExclusively();
-        assertThat(Tool.named("mount").run(loop, point).exit()).isNotZero();
+        assertThat(ExternalTool.named("mount").run(loop, point).exit()).isNotZero();
       }
-      Tool.named("mount").run(loop, point).expectSuccess();
-      Mounts.unmount(point);
+      ExternalTool.named("mount").run(loop, point).expectSuccess();
+      TestMountCleaner.unmount(point);
     } finally {
       losetup("--detach", loop);
     }
@@ -109,8 +109,8 @@ class FileDeviceOnRealDevicesIT {
     var loop = losetup("--find", "--show", backing.toString());
     var point = Files.createDirectory(directory.resolve("mounted"));
     try {
-      Tool.named("mkfs.ext4").run("-q", loop).expectSuccess();
-      Tool.named("mount").run(loop, point).expectSuccess();
+      ExternalTool.named("mkfs.ext4").run("-q", loop).expectSuccess();
+      ExternalTool.named("mount").run(loop, point).expectSuccess();
       try {
         assertThatThrownBy(() -> FileDevice.open(Path.of(loop), AccessMode.READ_WRITE))
             .isInstanceOf(StorageException.Busy.class)
@@ -120,7 +120,7 @@ class FileDeviceOnRealDevicesIT {
             .isInstanceOf(StorageException.Busy.class)
             .hasMessage("%s is in use: it is mounted at %s; unmount it", loop, point);
       } finally {
-        Mounts.unmount(point);
+        TestMountCleaner.unmount(point);
       }
     } finally {
       losetup("--detach", loop);
@@ -185,35 +185,35 @@ class FileDeviceOnRealDevicesIT {
   @Test
   void whatWasAllocatedCanBeWrittenOnAFullFileSystem() throws IOException {
     var small = Files.createDirectory(directory.resolve("small"));
-    Tool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "tmpfs", small).expectSuccess();
+    ExternalTool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "tmpfs", small).expectSuccess();
     try (var device = FileDevice.create(small.resolve("data"), 8 * MIB)) {
       device.allocate(0, MIB / 2);
       assertThatThrownBy(() -> device.write(MIB, MemorySegment.ofArray(new byte[2 * MIB])))
           .isInstanceOf(StorageException.OutOfSpace.class);
-      assertThat(Contents.read(device, 0, MIB / 2)).containsOnly(0);
-      byte[] content = Contents.random(new Random(2), MIB / 2);
+      assertThat(DeviceContents.read(device, 0, MIB / 2)).containsOnly(0);
+      byte[] content = DeviceContents.random(new Random(2), MIB / 2);
       device.write(0, MemorySegment.ofArray(content));
-      assertThat(Contents.read(device, 0, MIB / 2)).isEqualTo(content);
+      assertThat(DeviceContents.read(device, 0, MIB / 2)).isEqualTo(content);
     } finally {
-      Mounts.unmount(small);
+      TestMountCleaner.unmount(small);
     }
   }
 
   @Test
   void aFullFileSystemIsOutOfSpaceAndUsableAfterwards() throws IOException {
     var small = Files.createDirectory(directory.resolve("small"));
-    Tool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "tmpfs", small).expectSuccess();
+    ExternalTool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "tmpfs", small).expectSuccess();
     try (var device = FileDevice.create(small.resolve("data"), 8 * MIB)) {
       assertThatThrownBy(() -> device.write(0, MemorySegment.ofArray(new byte[2 * MIB])))
           .isInstanceOf(StorageException.OutOfSpace.class)
           .hasMessageContaining("no space left (ENOSPC); free or add space on its file system");
       device.discard(0, 8 * MIB);
-      device.write(4 * MIB, MemorySegment.ofArray(Contents.random(new Random(2), MIB / 2)));
+      device.write(4 * MIB, MemorySegment.ofArray(DeviceContents.random(new Random(2), MIB / 2)));
       device.flush();
-      assertThat(Contents.read(device, 4 * MIB, MIB / 2))
-          .isEqualTo(Contents.random(new Random(2), MIB / 2));
+      assertThat(DeviceContents.read(device, 4 * MIB, MIB / 2))
+          .isEqualTo(DeviceContents.random(new Random(2), MIB / 2));
     } finally {
-      Mounts.unmount(small);
+      TestMountCleaner.unmount(small);
     }
   }
 
@@ -223,7 +223,7 @@ class FileDeviceOnRealDevicesIT {
     var trigger = directory.resolve("fail-now");
     var socket = directory.resolve("failing.sock");
     try (var server =
-        Tool.named("nbdkit")
+        ExternalTool.named("nbdkit")
             .start(
                 "--foreground",
                 "--unix",
@@ -235,22 +235,22 @@ class FileDeviceOnRealDevicesIT {
                 "error-rate=100%",
                 "error-file=" + trigger)) {
       server.await(() -> Files.exists(socket));
-      try (var fuse = Tool.named("nbdfuse").start(point, "nbd+unix://?socket=" + socket)) {
+      try (var fuse = ExternalTool.named("nbdfuse").start(point, "nbd+unix://?socket=" + socket)) {
         var file = point.resolve("nbd");
         fuse.await(() -> Files.exists(file));
         try (var device = FileDevice.open(file, AccessMode.READ_WRITE)) {
           device.write(0, MemorySegment.ofArray(new byte[8192]));
           device.flush();
           Files.createFile(trigger);
-          assertThatThrownBy(() -> Contents.read(device, MIB, 4096))
+          assertThatThrownBy(() -> DeviceContents.read(device, MIB, 4096))
               .isInstanceOf(IOException.class)
               .hasMessage("cannot read " + file + " at 1048576+4096: input/output error (EIO)");
           assertThatThrownBy(() -> device.write(0, MemorySegment.ofArray(new byte[4096])))
               .hasMessage("cannot write " + file + " at 0+4096: input/output error (EIO)");
           Files.delete(trigger);
-          assertThat(Contents.read(device, MIB, 4096)).containsOnly(0);
+          assertThat(DeviceContents.read(device, MIB, 4096)).containsOnly(0);
         } finally {
-          Tool.named("fusermount3").run("-u", point).expectSuccess();
+          ExternalTool.named("fusermount3").run("-u", point).expectSuccess();
           fuse.awaitEnd();
         }
       }
@@ -258,6 +258,6 @@ class FileDeviceOnRealDevicesIT {
   }
 
   private static String losetup(String... arguments) {
-    return Tool.named("losetup").run((Object[]) arguments).expectSuccess().stdout().strip();
+    return ExternalTool.named("losetup").run((Object[]) arguments).expectSuccess().stdout().strip();
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.Tool;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,22 +20,22 @@ public final class FileSystemImage {
   public static void fill(Path directory, Random random, int fileCount) throws IOException {
     for (int i = 0; i < fileCount; i++) {
       var parent = Files.createDirectories(directory.resolve("d" + i % 7));
-      Files.write(parent.resolve("f" + i), Contents.random(random, random.nextInt(300_000)));
+      Files.write(parent.resolve("f" + i), DeviceContents.random(random, random.nextInt(300_000)));
     }
   }
 
   /// Makes a file system of that size that holds what is in `content`.
   static Path make(Path image, long sizeBytes, Path content) throws IOException {
     FileDevice.create(image, sizeBytes).close();
-    Tool.named("mkfs.ext4").run("-q", "-d", content, image).expectSuccess();
+    ExternalTool.named("mkfs.ext4").run("-q", "-d", content, image).expectSuccess();
     return image;
   }
 
   /// Fails unless the image is a sound file system that holds exactly the files in `expected`.
   public static void expectFiles(Path image, Path expected, Path scratch) throws IOException {
-    Tool.named("e2fsck").run("-f", "-n", image).expectSuccess();
+    ExternalTool.named("e2fsck").run("-f", "-n", image).expectSuccess();
     Files.createDirectory(scratch);
-    Tool.named("debugfs").run("-R", "rdump / " + scratch, image).expectSuccess();
+    ExternalTool.named("debugfs").run("-R", "rdump / " + scratch, image).expectSuccess();
     assertThat(digests(scratch)).isEqualTo(digests(expected));
   }
 
@@ -44,7 +44,7 @@ public final class FileSystemImage {
     try (var files = Files.walk(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         try (var device = FileDevice.open(file, FileDevice.AccessMode.READ_ONLY)) {
-          found.put(directory.relativize(file).toString(), Contents.crc32c(device));
+          found.put(directory.relativize(file).toString(), DeviceContents.crc32c(device));
         }
       }
     }

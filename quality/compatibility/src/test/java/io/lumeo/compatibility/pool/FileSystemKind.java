@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.pool;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,7 +27,7 @@ enum FileSystemKind {
   }
 
   /// Fails the test unless the one on the block device is sound; nothing is repaired.
-  void expectSound(String device) {
+  void expectClean(String device) {
     run(check, device);
   }
 
@@ -43,7 +43,7 @@ enum FileSystemKind {
 
   private static void run(String command, String device) {
     var words = new ArrayList<Object>(List.of(command.split(" ")));
-    var tool = Tool.named((String) words.removeFirst());
+    var tool = ExternalTool.named((String) words.removeFirst());
     words.add(device);
     tool.run(words.toArray()).expectSuccess();
   }

@@ -2,9 +2,9 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.HostMounts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,7 +87,7 @@ class FileSystemsBreakSharingIT {
       // Half of each file is 10 MiB in all.
       assertThat(exclusiveBytes("vol0")).isGreaterThan(10 * MIB);
       assertThat(exclusiveBytes("clone")).isGreaterThan(10 * MIB);
-      kind.expectSound(snapshot);
+      kind.expectClean(snapshot);
       expectSame(before, mounts.mount(snapshot, kind.mountOfSnapshot()));
       expectSame(onVolume, mounts.mount(volume, kind.mount()));
       expectSame(onClone, mounts.mount(clone, kind.mount()));
@@ -101,7 +101,7 @@ class FileSystemsBreakSharingIT {
     String device = mounts.attach(pool.uri("vol0"));
     kind.make(device);
     var mounted = mounts.mount(device, kind.mount());
-    Tool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
+    ExternalTool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
     settle(kind, mounts, device);
     mounts.undoLast(); // the loop device
     mounts.undoLast(); // and what is under it
@@ -111,13 +111,13 @@ class FileSystemsBreakSharingIT {
   /// Unmounts what was mounted last, and fails the test unless the file system is sound.
   private static void settle(FileSystemKind kind, HostMounts mounts, String device) {
     mounts.undoLast();
-    Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
-    kind.expectSound(device);
+    ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
+    kind.expectClean(device);
   }
 
   private Path copy(Path content, String name) {
     var copy = directory.resolve(name);
-    Tool.named("cp").run("-r", content, copy).expectSuccess();
+    ExternalTool.named("cp").run("-r", content, copy).expectSuccess();
     return copy;
   }
 
@@ -128,7 +128,7 @@ class FileSystemsBreakSharingIT {
       for (var file : files.filter(Files::isRegularFile).sorted().toList()) {
         int half = (int) Files.size(file) / 2;
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-          channel.write(ByteBuffer.wrap(Contents.random(random, half)), half / 2);
+          channel.write(ByteBuffer.wrap(DeviceContents.random(random, half)), half / 2);
           channel.force(false);
         }
       }
@@ -140,6 +140,6 @@ class FileSystemsBreakSharingIT {
   }
 
   private static void expectSame(Path expected, Path found) {
-    Tool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
+    ExternalTool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
   }
 }

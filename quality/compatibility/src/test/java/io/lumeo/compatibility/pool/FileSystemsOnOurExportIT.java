@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.HostMounts;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -72,17 +72,17 @@ public class FileSystemsOnOurExportIT {
       String device = mounts.attach(served.uri("vol0"));
       run(kind.make, device);
       var mounted = mounts.mount(device, "defaults");
-      Tool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
+      ExternalTool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
       mounts.undoLast();
       run(kind.check, device);
-      Tool.named("sync").run().expectSuccess();
-      Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
+      ExternalTool.named("sync").run().expectSuccess();
+      ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
       served.createSnapshot("snap", "vol0");
 
       mounted = mounts.mount(device, "defaults");
       expectSame(content, mounted);
-      Tool.named("rm").run("-r", mounted.resolve("d1"), mounted.resolve("d2")).expectSuccess();
-      Tool.named("sync").run("-f", mounted).expectSuccess();
+      ExternalTool.named("rm").run("-r", mounted.resolve("d1"), mounted.resolve("d2")).expectSuccess();
+      ExternalTool.named("sync").run("-f", mounted).expectSuccess();
       long mappedBefore = served.mappedBytes("vol0");
       trimUntilLessThan(mappedBefore, mounted);
       mounts.undoLast();
@@ -102,20 +102,20 @@ public class FileSystemsOnOurExportIT {
     try (var mounts = new HostMounts(directory)) {
       String device = mounts.attach(served.uri("vol0"));
       run(kind.make, device);
-      Tool.named("cp").run("-r", content + "/.", mounts.mount(device, "defaults")).expectSuccess();
+      ExternalTool.named("cp").run("-r", content + "/.", mounts.mount(device, "defaults")).expectSuccess();
       mounts.undoLast();
-      Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
+      ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
       served.createSnapshot("snap", "vol0");
       long before = served.exclusiveBytes("snap");
 
       var mounted = mounts.mount(device, "defaults");
       long overwritten = overwriteAll(mounted);
-      Tool.named("sync").run("-f", mounted).expectSuccess();
+      ExternalTool.named("sync").run("-f", mounted).expectSuccess();
       var expected = directory.resolve("expected");
-      Tool.named("cp").run("-r", mounted, expected).expectSuccess();
+      ExternalTool.named("cp").run("-r", mounted, expected).expectSuccess();
       mounts.undoLast();
       run(kind.check, device);
-      Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
+      ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
 
       assertThat(served.exclusiveBytes("snap") - before).isGreaterThanOrEqualTo(overwritten);
       expectSame(expected, mounts.mount(device, "defaults"));
@@ -126,9 +126,9 @@ public class FileSystemsOnOurExportIT {
 
   /// XFS frees what was removed in the background: the first trim may come too early.
   private void trimUntilLessThan(long bytes, Path mounted) throws IOException {
-    var end = System.nanoTime() + Timeouts.HANG.toNanos();
+    var end = System.nanoTime() + TestTimeouts.HANG.toNanos();
     do {
-      Tool.named("fstrim").run(mounted).expectSuccess();
+      ExternalTool.named("fstrim").run(mounted).expectSuccess();
     } while (served.mappedBytes("vol0") >= bytes && System.nanoTime() < end);
     assertThat(served.mappedBytes("vol0")).isLessThan(bytes);
   }
@@ -152,10 +152,10 @@ public class FileSystemsOnOurExportIT {
   private static void run(String command, String device) {
     var words = command.split(" ", 2);
     var arguments = (words[1] + " " + device).split(" ", -1);
-    Tool.named(words[0]).run((Object[]) arguments).expectSuccess();
+    ExternalTool.named(words[0]).run((Object[]) arguments).expectSuccess();
   }
 
   private static void expectSame(Path expected, Path found) {
-    Tool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
+    ExternalTool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
   }
 }

@@ -2,10 +2,10 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ public class FioVerifiesOurExportIT {
     served.createSnapshot("snap", "vol0");
     long before;
     try (var snapshot = served.open("snap")) {
-      before = Contents.crc32c(snapshot);
+      before = DeviceContents.crc32c(snapshot);
     }
     fio(
         "vol0",
@@ -83,7 +83,7 @@ public class FioVerifiesOurExportIT {
         "--do_verify=1",
         "--verify_fatal=1");
     try (var snapshot = served.open("snap")) {
-      assertThat(Contents.crc32c(snapshot)).isEqualTo(before);
+      assertThat(DeviceContents.crc32c(snapshot)).isEqualTo(before);
     }
     fio("snap", with(layout, "--readonly", "--rw=read", "--verify=sha256", "--verify_only"));
   }
@@ -119,6 +119,6 @@ public class FioVerifiesOurExportIT {
                 "--randseed=42",
                 "--aux-path=" + directory));
     Collections.addAll(line, (Object[]) options);
-    Tool.named("fio").within(Timeouts.LONG_JOB).run(line.toArray()).expectSuccess();
+    ExternalTool.named("fio").within(TestTimeouts.LONG_JOB).run(line.toArray()).expectSuccess();
   }
 }

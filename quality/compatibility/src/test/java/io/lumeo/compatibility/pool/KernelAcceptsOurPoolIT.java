@@ -7,10 +7,10 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.SliceDevice;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.Repository;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.ThinPool;
@@ -60,7 +60,7 @@ class KernelAcceptsOurPoolIT {
     try (var volumes = ThinVolumeManager.create(files, format)) {
       volume = volumes.createVolume("data", size, Set.of(), null, null).id();
       try (var device = volumes.open("data")) {
-        Contents.load(image, device);
+        DeviceContents.load(image, device);
         device.flush();
       }
       snapshot = volumes.createSnapshot("data.before", "data", Set.of()).id();
@@ -106,21 +106,21 @@ class KernelAcceptsOurPoolIT {
           .containsExactlyInAnyOrder("data", "data.before", "thin-" + theirs);
       try (var device = volumes.open("data");
           var before = volumes.open("data.before")) {
-        assertThat(Contents.sha256(device)).isEqualTo(atTheEnd);
+        assertThat(DeviceContents.sha256(device)).isEqualTo(atTheEnd);
         FileSystemImage.expectFiles(
-            Contents.save(before, directory.resolve("before")),
+            DeviceContents.save(before, directory.resolve("before")),
             content,
             directory.resolve("files-before"));
         change(content);
         FileSystemImage.expectFiles(
-            Contents.save(device, directory.resolve("after")),
+            DeviceContents.save(device, directory.resolve("after")),
             content,
             directory.resolve("files-after"));
       }
     }
     try (var pool = OpenPool.on(files.metadata(), files.data());
         var device = pool.device(theirs, size)) {
-      assertThat(Contents.sha256(device)).isEqualTo(atTheirSnapshot);
+      assertThat(DeviceContents.sha256(device)).isEqualTo(atTheirSnapshot);
     }
     assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
     expectRepairToFindTheKernelsSnapshot(files);
@@ -211,8 +211,8 @@ class KernelAcceptsOurPoolIT {
   }
 
   /// What the page tells the kernel, word for word but for the names of the disks.
-  private static String activatedByItsTable(KernelRig guest) throws IOException {
-    var page = Repository.path(Path.of("docs/tutorials/dm-thin.md"));
+  private static String activatedByItsTable(UserModeLinuxGuest guest) throws IOException {
+    var page = RepositoryPaths.path(Path.of("docs/tutorials/dm-thin.md"));
     var table =
         Files.readString(page)
             .lines()
@@ -258,7 +258,7 @@ class KernelAcceptsOurPoolIT {
     }
     ThinTools.expectClean(metadata);
 
-    var payload = Files.write(directory.resolve("payload"), Contents.random(new Random(6), 4096));
+    var payload = Files.write(directory.resolve("payload"), DeviceContents.random(new Random(6), 4096));
     Map<Integer, String> theirs = new TreeMap<>();
     try (var kernel = KernelPool.activate(metadata, data, BLOCK)) {
       kernel.open(0, size);
@@ -293,7 +293,7 @@ class KernelAcceptsOurPoolIT {
 
   /// A sector that no other write has.
   private static MemorySegment stamp(int number) {
-    return MemorySegment.ofArray(Contents.random(new Random(number), 512));
+    return MemorySegment.ofArray(DeviceContents.random(new Random(number), 512));
   }
 
   /// The first 64 MiB in short.
@@ -307,7 +307,7 @@ class KernelAcceptsOurPoolIT {
   }
 
   private static String sampled(BlockDevice device) throws IOException {
-    return Contents.sha256(new SliceDevice(device, 0, 64 * MIB));
+    return DeviceContents.sha256(new SliceDevice(device, 0, 64 * MIB));
   }
 
   /// Ours, the kernel's, ours, the kernel's, ours: each changes what the other left, and a plain
@@ -351,7 +351,7 @@ class KernelAcceptsOurPoolIT {
           .containsExactlyElementsOf(devices.keySet());
       for (var entry : devices.entrySet()) {
         try (var device = open.device(entry.getKey(), SIZE)) {
-          assertThat(Arrays.mismatch(Contents.read(device, 0, SIZE), entry.getValue()))
+          assertThat(Arrays.mismatch(DeviceContents.read(device, 0, SIZE), entry.getValue()))
               .as("the first byte of device %d that differs", entry.getKey())
               .isEqualTo(-1);
         }
@@ -381,7 +381,7 @@ class KernelAcceptsOurPoolIT {
               device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH);
               Arrays.fill(devices.get(id), offset, offset + length, (byte) 0);
             } else {
-              byte[] bytes = Contents.random(random, length);
+              byte[] bytes = DeviceContents.random(random, length);
               device.write(offset, MemorySegment.ofArray(bytes));
               System.arraycopy(bytes, 0, devices.get(id), offset, length);
             }
@@ -413,7 +413,7 @@ class KernelAcceptsOurPoolIT {
         } else {
           int length = 512 * (1 + random.nextInt(400));
           int offset = 512 * random.nextInt((SIZE - length) / 512);
-          byte[] bytes = Contents.random(random, length);
+          byte[] bytes = DeviceContents.random(random, length);
           var source = Files.write(Files.createTempFile(directory, "write", ""), bytes);
           kernel.write(id, offset, source);
           System.arraycopy(bytes, 0, devices.get(id), offset, length);
@@ -430,7 +430,7 @@ class KernelAcceptsOurPoolIT {
     private static String sha256(byte[] bytes) throws IOException {
       try (var memory = new MemoryDevice(bytes.length)) {
         memory.write(0, MemorySegment.ofArray(bytes));
-        return Contents.sha256(memory);
+        return DeviceContents.sha256(memory);
       }
     }
 

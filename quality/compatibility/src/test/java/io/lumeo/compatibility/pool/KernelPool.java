@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.pool;
 
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,11 +12,11 @@ import java.util.List;
 public final class KernelPool implements AutoCloseable {
   private static final int SECTOR_BYTES = 512;
 
-  private final KernelRig guest;
+  private final UserModeLinuxGuest guest;
   private final long blockBytes;
   private List<String> features = List.of();
 
-  private KernelPool(KernelRig guest, long blockBytes) {
+  private KernelPool(UserModeLinuxGuest guest, long blockBytes) {
     this.guest = guest;
     this.blockBytes = blockBytes;
   }
@@ -29,7 +29,7 @@ public final class KernelPool implements AutoCloseable {
   /// As above, with only the first `dataBytes` of the data file given to the pool; files after the
   /// first two are further disks of the guest.
   static KernelPool activate(List<Path> disks, long blockBytes, long dataBytes) {
-    var pool = new KernelPool(KernelRig.boot(disks), blockBytes);
+    var pool = new KernelPool(UserModeLinuxGuest.boot(disks), blockBytes);
     pool.create(dataBytes);
     return pool;
   }
@@ -70,7 +70,7 @@ public final class KernelPool implements AutoCloseable {
     guest.run("dmsetup", "resume", "pool").expectSuccess();
   }
 
-  KernelRig guest() {
+  UserModeLinuxGuest guest() {
     return guest;
   }
 

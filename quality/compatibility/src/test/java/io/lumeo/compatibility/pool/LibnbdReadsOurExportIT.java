@@ -3,9 +3,9 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ public class LibnbdReadsOurExportIT {
   @Test
   void theMapTellsHolesFromData() throws IOException {
     try (var device = served.open("vol0")) {
-      device.write(MIB, MemorySegment.ofArray(Contents.random(new Random(1), (int) MIB)));
+      device.write(MIB, MemorySegment.ofArray(DeviceContents.random(new Random(1), (int) MIB)));
     }
     assertThat(map("vol0"))
         .containsExactly(
@@ -105,14 +105,14 @@ public class LibnbdReadsOurExportIT {
       for (int i = 0; i < 60; i++) {
         file.write(
             random.nextLong(SIZE - MIB),
-            MemorySegment.ofArray(Contents.random(random, 1 + random.nextInt((int) MIB))));
+            MemorySegment.ofArray(DeviceContents.random(random, 1 + random.nextInt((int) MIB))));
       }
     }
     var back = directory.resolve("back");
     FileDevice.create(back, SIZE).close();
     nbdcopy("--connections=4", "--flush", source, served.uri("vol0"));
     nbdcopy("--connections=4", served.uri("vol0"), back);
-    Tool.named("cmp").run(source, back).expectSuccess();
+    ExternalTool.named("cmp").run(source, back).expectSuccess();
 
     served.createVolume("vol1", SIZE);
     nbdcopy(
@@ -124,8 +124,8 @@ public class LibnbdReadsOurExportIT {
     try (var first = served.open("vol0");
         var second = served.open("vol1");
         var file = FileDevice.open(source, FileDevice.AccessMode.READ_ONLY)) {
-      assertThat(Contents.crc32c(first)).isEqualTo(Contents.crc32c(file));
-      assertThat(Contents.crc32c(second)).isEqualTo(Contents.crc32c(file));
+      assertThat(DeviceContents.crc32c(first)).isEqualTo(DeviceContents.crc32c(file));
+      assertThat(DeviceContents.crc32c(second)).isEqualTo(DeviceContents.crc32c(file));
     }
     assertThat(served.mappedBytes("vol1")).isLessThanOrEqualTo(served.mappedBytes("vol0"));
   }
@@ -253,21 +253,21 @@ public class LibnbdReadsOurExportIT {
         """
             .formatted(served.uri("snap"));
     nbdShell(script);
-    assertThat(Tool.named("nbdinfo").run(served.uri("missing")).exit()).isNotZero();
+    assertThat(ExternalTool.named("nbdinfo").run(served.uri("missing")).exit()).isNotZero();
   }
 
   /// As `nbdsh -c`, which would take whichever Python comes first.
   private static void nbdShell(String script) {
-    Tool.of(List.of("/usr/bin/python3"))
+    ExternalTool.of(List.of("/usr/bin/python3"))
         .run("-c", "import nbd\nh = nbd.NBD()\n" + script)
         .expectSuccess();
   }
 
   private static String nbdinfo(Object... arguments) {
-    return Tool.named("nbdinfo").run(arguments).expectSuccess().stdout();
+    return ExternalTool.named("nbdinfo").run(arguments).expectSuccess().stdout();
   }
 
   private static void nbdcopy(Object... arguments) {
-    Tool.named("nbdcopy").run(arguments).expectSuccess();
+    ExternalTool.named("nbdcopy").run(arguments).expectSuccess();
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.LumeoUp;
-import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 @Tag("cli")
 @Tag("service")
 class MountByNbdClientIT {
-  private KernelRig guest;
+  private UserModeLinuxGuest guest;
 
   @BeforeEach
   void serve() {
-    guest = KernelRig.boot(List.of());
+    guest = UserModeLinuxGuest.boot(List.of());
     guest
         .shell(
             """
@@ -41,7 +41,7 @@ class MountByNbdClientIT {
             done
             """
                 .formatted(
-                    LumeoUp.command().stream()
+                    LumeoUpProcess.command().stream()
                         .map(word -> "'" + word + "'")
                         .collect(Collectors.joining(" "))))
         .expectSuccess();

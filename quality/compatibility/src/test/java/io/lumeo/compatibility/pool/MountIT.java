@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,11 +31,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cli")
 @Tag("service")
 class MountIT {
-  private static final int STRANGER = 54321;
+  private static final int OTHER_USER = 54321;
 
   @TempDir private static Path served;
 
-  private static LumeoUp lumeo;
+  private static LumeoUpProcess lumeo;
 
   @TempDir Path scratch;
 
@@ -43,7 +43,7 @@ class MountIT {
 
   @BeforeAll
   static void serve() {
-    lumeo = LumeoUp.in(served);
+    lumeo = LumeoUpProcess.in(served);
   }
 
   @AfterAll
@@ -91,7 +91,7 @@ class MountIT {
     FileSystemImage.fill(content, new Random(7), 60);
 
     lumeo.mount("v", mountPoint, "--fs", fileSystem);
-    Tool.named("cp").run("-r", content + "/.", mountPoint).expectSuccess();
+    ExternalTool.named("cp").run("-r", content + "/.", mountPoint).expectSuccess();
     lumeo.umount("v");
     assertThat(mountPoint).isEmptyDirectory();
     assertThat(leftOnTheMachine()).isEmpty();
@@ -120,11 +120,11 @@ class MountIT {
   void aSnapshotIsMountedReadOnlyBesideItsOrigin(String fileSystem) throws Exception {
     lumeo.mount("v", mountPoint, "--fs", fileSystem);
     Files.writeString(mountPoint.resolve("note"), "as it was");
-    Tool.named("fsfreeze").run("--freeze", mountPoint).expectSuccess();
+    ExternalTool.named("fsfreeze").run("--freeze", mountPoint).expectSuccess();
     try {
       lumeo.run("snapshot", "create", "v", "s").expectSuccess();
     } finally {
-      Tool.named("fsfreeze").run("--unfreeze", mountPoint).expectSuccess();
+      ExternalTool.named("fsfreeze").run("--unfreeze", mountPoint).expectSuccess();
     }
     Files.writeString(mountPoint.resolve("note"), "as it is");
 
@@ -133,16 +133,16 @@ class MountIT {
 
     assertThat(before.resolve("note")).hasContent("as it was");
     assertThat(mountPoint.resolve("note")).hasContent("as it is");
-    Tool.named("touch").run(before.resolve("new")).expectExit(1);
+    ExternalTool.named("touch").run(before.resolve("new")).expectExit(1);
   }
 
   /// The capability only lets the user reach this checkout and the pool.
   @Test
   void anOrdinaryUserIsToldThatMountingRequiresRoot() {
     var result =
-        Tool.named("setpriv")
+        ExternalTool.named("setpriv")
             .run(
-                "--reuid=" + STRANGER,
+                "--reuid=" + OTHER_USER,
                 "--inh-caps=+dac_override",
                 "--ambient-caps=+dac_override",
                 "--securebits=+no_setuid_fixup",
@@ -223,7 +223,7 @@ class MountIT {
 
   @Test
   void aVolumeCanBeUnmountedWhenItsServerIsGone() throws Exception {
-    try (var other = LumeoUp.in(scratch.resolve("pool"))) {
+    try (var other = LumeoUpProcess.in(scratch.resolve("pool"))) {
       other.mount("vol0", mountPoint, "--fs", "ext4");
       other.kill();
 
@@ -236,12 +236,12 @@ class MountIT {
   void aRecordThatAnotherUserCouldHaveWrittenIsNotBelieved() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     var record = served.resolve("mounts/v.json");
-    Files.setAttribute(record, "unix:uid", STRANGER);
+    Files.setAttribute(record, "unix:uid", OTHER_USER);
 
     assertThat(lumeo.run("volume", "umount", "v").expectExit(8).stderr())
         .isEqualTo(
             "lumeo: %s belongs to user %d, so it is not trusted; find out who put it there, then correct it or move it away\n"
-                .formatted(record, STRANGER));
+                .formatted(record, OTHER_USER));
 
     assertThat(leftOnTheMachine()).contains(mountPoint.toString());
     Files.setAttribute(record, "unix:uid", 0);
@@ -250,27 +250,27 @@ class MountIT {
   @Test
   void setuidProgramsAndDeviceFilesWorkOnlyWhenAskedFor() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
-    Tool.named("install")
-        .run("-m", "4755", "-o", STRANGER, Tool.find("id"), mountPoint)
+    ExternalTool.named("install")
+        .run("-m", "4755", "-o", OTHER_USER, ExternalTool.find("id"), mountPoint)
         .expectSuccess();
-    Tool.named("mknod").run(mountPoint.resolve("null"), "c", 1, 3).expectSuccess();
-    var id = Tool.of(List.of(mountPoint.resolve("id").toString()));
+    ExternalTool.named("mknod").run(mountPoint.resolve("null"), "c", 1, 3).expectSuccess();
+    var id = ExternalTool.of(List.of(mountPoint.resolve("id").toString()));
 
     assertThat(id.run("-u").stdout()).isEqualTo("0\n");
-    Tool.named("cat").run(mountPoint.resolve("null")).expectExit(1);
+    ExternalTool.named("cat").run(mountPoint.resolve("null")).expectExit(1);
     assertThat(mountOptions()).contains("nosuid", "nodev");
 
     lumeo.umount("v");
     lumeo.mount("v", mountPoint, "--suid", "--dev");
-    Tool.named("cat").run(mountPoint.resolve("null")).expectSuccess();
+    ExternalTool.named("cat").run(mountPoint.resolve("null")).expectSuccess();
     assertThat(mountOptions()).doesNotContain("nosuid", "nodev");
   }
 
   private String mountOptions() {
-    return Tool.named("findmnt").run("-no", "OPTIONS", mountPoint).expectSuccess().stdout();
+    return ExternalTool.named("findmnt").run("-no", "OPTIONS", mountPoint).expectSuccess().stdout();
   }
 
   private static void expectSame(Path expected, Path found) {
-    Tool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
+    ExternalTool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
   }
 }

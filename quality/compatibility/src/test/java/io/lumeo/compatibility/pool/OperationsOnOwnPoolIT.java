@@ -33,7 +33,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   private static final long MIB = 1 << 20;
 
   @Override
-  public Place open(Path directory) throws Exception {
+  public Fixture open(Path directory) throws Exception {
     var format = new ThinVolumeManager.FormatOptions(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
     var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
     for (var name : List.of("busy", "quiet", "foreign")) {
@@ -47,7 +47,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
-  private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer) implements Place {
+  private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer) implements Fixture {
     @Override
     public StorageSystem system() {
       return system(() -> new PoolHandle(volumes, ExportController.NONE).nonClosingView());
@@ -150,7 +150,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     private final ThinVolumeManager volumes;
     private final Thread thread;
     private final byte[] written = new byte[BLOCKS];
-    private final AtomicReference<Throwable> trouble = new AtomicReference<>();
+    private final AtomicReference<Throwable> fault = new AtomicReference<>();
     private volatile boolean stopped;
 
     private Writer(ThinVolumeManager volumes) {
@@ -174,14 +174,14 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
           written[i % BLOCKS] = value;
         }
       } catch (IOException e) {
-        trouble.set(e);
+        fault.set(e);
       }
     }
 
     void stop() throws Exception {
       stopped = true;
       thread.join();
-      assertThat(trouble.get()).isNull();
+      assertThat(fault.get()).isNull();
       try (var device = volumes.open("busy")) {
         var block = MemorySegment.ofArray(new byte[BLOCK]);
         for (int i = 0; i < BLOCKS; i++) {

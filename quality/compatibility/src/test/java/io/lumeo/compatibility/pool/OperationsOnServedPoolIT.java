@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.compatibility.lvm.PartitionedDisk;
-import io.lumeo.server.WholeCommand;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -37,10 +37,10 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   private Served served;
 
   @Override
-  public Place open(Path dir) throws Exception {
+  public Fixture open(Path dir) throws Exception {
     var directory = dir.resolve("pool");
-    WholeCommand.run("pool", "create", "--data-size", "512M", "--dir", directory).expectSuccess();
-    var lumeo = LumeoUp.in(directory);
+    InProcessCli.run("pool", "create", "--data-size", "512M", "--dir", directory).expectSuccess();
+    var lumeo = LumeoUpProcess.in(directory);
     for (var name : List.of("busy", "quiet", "foreign")) {
       lumeo.run("volume", "create", name, "128M").expectSuccess();
     }
@@ -60,7 +60,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       throws Exception {
     served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
     var machine = served.system().inventory().volume("pool/machine").orElseThrow();
-    Tool.named("nbdcopy")
+    ExternalTool.named("nbdcopy")
         .run(PartitionedDisk.image(out), machine.attributes().address())
         .expectSuccess();
     var system = served.system();
@@ -72,7 +72,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
         system.inspect(PartitionedDisk.request(snapshot, out), ProgressMonitor.none()), out);
   }
 
-  private record Served(Path dir, LumeoUp lumeo, Path points, Writer writer) implements Place {
+  private record Served(Path dir, LumeoUpProcess lumeo, Path points, Writer writer) implements Fixture {
     @Override
     public StorageSystem system() {
       return new DirectoryPoolSystem(
@@ -113,7 +113,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       lumeo.mount("quiet", points.resolve("quiet"));
       var file = points.resolve("quiet/much");
       Files.write(file, new byte[(int) bytes]);
-      Tool.named("sync").run("-f", file).expectSuccess();
+      ExternalTool.named("sync").run("-f", file).expectSuccess();
       Files.delete(file);
       lumeo.umount("quiet");
     }
@@ -144,7 +144,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     private final Path dir;
     private final Thread thread;
     private final int[] written = new int[FILES];
-    private final AtomicReference<Throwable> trouble = new AtomicReference<>();
+    private final AtomicReference<Throwable> fault = new AtomicReference<>();
     private volatile boolean stopped;
 
     private Writer(Path dir) {
@@ -165,7 +165,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
           written[i % FILES] = i;
         }
       } catch (IOException e) {
-        trouble.set(e);
+        fault.set(e);
       }
     }
 
@@ -186,7 +186,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     void stop() throws Exception {
       stopped = true;
       thread.join();
-      assertThat(trouble.get()).isNull();
+      assertThat(fault.get()).isNull();
       for (int i = 0; i < FILES; i++) {
         if (written[i] > 0) {
           assertThat(Files.readAllBytes(dir.resolve("file" + i))).isEqualTo(content(written[i]));

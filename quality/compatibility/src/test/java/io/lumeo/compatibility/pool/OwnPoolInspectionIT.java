@@ -6,9 +6,9 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.compatibility.LumeoUp;
-import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Tool;
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ class OwnPoolInspectionIT {
   @ValueSource(strings = {"ext4", "xfs"})
   void aPoolWithoutAFreeBlockGivesAFileBackServedAndStopped(String fileSystem) throws IOException {
     run("pool", "create", "--data-size", "128M", "--meta-size", "8M", "--error-if-no-space");
-    try (var lumeo = LumeoUp.in(pool)) {
+    try (var lumeo = LumeoUpProcess.in(pool)) {
       takeSnapshotWithDirtyLog(lumeo, fileSystem);
       fill();
       assertThat(run("pool", "status")).contains("out_of_data_space");
@@ -49,7 +49,7 @@ class OwnPoolInspectionIT {
   }
 
   /// The file system is not frozen, so only its log knows of the file.
-  private void takeSnapshotWithDirtyLog(LumeoUp lumeo, String fileSystem) throws IOException {
+  private void takeSnapshotWithDirtyLog(LumeoUpProcess lumeo, String fileSystem) throws IOException {
     var mountPoint = Files.createDirectory(scratch.resolve("mnt"));
     run("volume", "create", "v", "512M");
     lumeo.mount("v", mountPoint, "--fs", fileSystem);
@@ -61,7 +61,7 @@ class OwnPoolInspectionIT {
   private void fill() {
     run("volume", "create", "filler", "1G");
     var address = "nbd+unix:///filler?socket=" + pool.resolve("nbd.sock");
-    var written = Tool.named("qemu-io").run("-f", "raw", "-c", "write -P 1 0 128M", address);
+    var written = ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write -P 1 0 128M", address);
     assertThat(written.stdout() + written.stderr()).contains("No space left");
   }
 
@@ -104,10 +104,10 @@ class OwnPoolInspectionIT {
 
   /// Verifies with a script in the place of the checker. That is so only in a mount namespace,
   /// where `afterwards` runs too.
-  private Tool.Result verifyUntil(String checks, String afterwards) throws IOException {
+  private ExternalTool.Result verifyUntil(String checks, String afterwards) throws IOException {
     run("pool", "create", "--data-size", "128M", "--meta-size", "8M");
     run("volume", "create", "v", oddSectors * 512);
-    try (var lumeo = LumeoUp.in(pool)) {
+    try (var lumeo = LumeoUpProcess.in(pool)) {
       lumeo.mount("v", Files.createDirectory(scratch.resolve("mnt")), "--fs", "ext4");
     }
     run("snapshot", "create", "v", "s");
@@ -120,18 +120,18 @@ class OwnPoolInspectionIT {
         lumeo() { "$0" "$@"; }
         setsid --wait env --default-signal=INT "$0" snapshot verify v@s
         """;
-    return Tool.of(List.of("unshare", "--mount", "--propagation", "slave", "sh", "-c"))
+    return ExternalTool.of(List.of("unshare", "--mount", "--propagation", "slave", "sh", "-c"))
         .with("LUMEO_DIR", pool.toString())
-        .run(script + afterwards, Launcher.path(), checker, Tool.find("e2fsck"));
+        .run(script + afterwards, Launcher.path(), checker, ExternalTool.find("e2fsck"));
   }
 
   private boolean isAttached() {
-    var sizes = Tool.named("sh").run("-c", "cat /sys/block/loop*/size").stdout();
+    var sizes = ExternalTool.named("sh").run("-c", "cat /sys/block/loop*/size").stdout();
     return sizes.lines().anyMatch(Long.toString(oddSectors)::equals);
   }
 
   private String run(Object... words) {
     var all = Stream.concat(Stream.of(words), Stream.of("--dir", pool));
-    return WholeCommand.run(all.toArray()).expectSuccess().stdout();
+    return InProcessCli.run(all.toArray()).expectSuccess().stdout();
   }
 }

@@ -3,11 +3,11 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Tool;
+import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -63,12 +63,12 @@ class PoolOnBlockDevicesIT {
   }
 
   @Test
-  void itIsMadeServedSnapshottedGrownAndSoundInTheEnd() throws IOException {
+  void itIsMadeServedSnapshottedGrownAndCleanInTheEnd() throws IOException {
     assertThat(lumeo("pool", "create").expectSuccess().stdout())
         .contains("pool of 64 MiB in blocks of 64 KiB made");
     ThinTools.expectClean(metadata.device());
-    var first = Contents.random(new Random(1), 40 * MIB);
-    var second = Contents.random(new Random(2), 40 * MIB);
+    var first = DeviceContents.random(new Random(1), 40 * MIB);
+    var second = DeviceContents.random(new Random(2), 40 * MIB);
 
     try (var server = up()) {
       served("volume", "create", "v", "96M").expectSuccess();
@@ -115,11 +115,11 @@ class PoolOnBlockDevicesIT {
   @Test
   void withoutACatalogNothingIsMade() throws IOException {
     var refused =
-        WholeCommand.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
+        InProcessCli.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
             .expectExit(2);
     assertThat(refused.stderr()).contains("specify --catalog FILE");
     try (var file = FileDevice.open(metadata.backing(), FileDevice.AccessMode.READ_ONLY)) {
-      assertThat(Contents.read(file, 0, 16 * MIB)).containsOnly(0);
+      assertThat(DeviceContents.read(file, 0, 16 * MIB)).containsOnly(0);
     }
   }
 
@@ -128,12 +128,12 @@ class PoolOnBlockDevicesIT {
     lumeo("pool", "create").expectSuccess();
     byte[] before;
     try (var device = FileDevice.open(metadata.device(), FileDevice.AccessMode.READ_ONLY)) {
-      before = Contents.read(device, 0, 16 * MIB);
+      before = DeviceContents.read(device, 0, 16 * MIB);
     }
     Files.delete(catalog());
     assertThat(lumeo("pool", "create").expectExit(11).stderr()).contains("is not empty");
     try (var device = FileDevice.open(metadata.device(), FileDevice.AccessMode.READ_ONLY)) {
-      assertThat(Arrays.equals(Contents.read(device, 0, 16 * MIB), before)).isTrue();
+      assertThat(Arrays.equals(DeviceContents.read(device, 0, 16 * MIB), before)).isTrue();
     }
   }
 
@@ -150,29 +150,29 @@ class PoolOnBlockDevicesIT {
   }
 
   /// A command that opens the pool itself.
-  private Tool.Result lumeo(Object... words) {
+  private ExternalTool.Result lumeo(Object... words) {
     var all = new ArrayList<>(List.of(words));
     all.addAll(where());
-    return WholeCommand.run(all.toArray());
+    return InProcessCli.run(all.toArray());
   }
 
   /// A command that the server carries out.
-  private Tool.Result served(Object... words) {
+  private ExternalTool.Result served(Object... words) {
     var all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--dir", directory()));
-    return WholeCommand.run(all.toArray());
+    return InProcessCli.run(all.toArray());
   }
 
-  private Tool.Background up() {
+  private ExternalTool.Background up() {
     var words = new ArrayList<Object>(List.of("up", directory(), "--nbd", "unix", "--rest", "0"));
     words.addAll(where());
-    return LumeoUp.brief()
+    return LumeoUpProcess.brief()
         .start(words.toArray())
         .await(() -> Files.exists(directory().resolve("server.json")));
   }
 
-  private static void stop(Tool.Background server) {
-    Tool.named("kill").run("-TERM", server.pid()).expectSuccess();
+  private static void stop(ExternalTool.Background server) {
+    ExternalTool.named("kill").run("-TERM", server.pid()).expectSuccess();
     assertThat(server.awaitEnd()).as(server.output()).isZero();
   }
 
@@ -189,11 +189,11 @@ class PoolOnBlockDevicesIT {
 
   private byte[] read(String volume, int lengthBytes) throws IOException {
     try (var client = connect(volume)) {
-      return Contents.read(client, 0, lengthBytes);
+      return DeviceContents.read(client, 0, lengthBytes);
     }
   }
 
   private static String losetup(Object... arguments) {
-    return Tool.named("losetup").run(arguments).expectSuccess().stdout().strip();
+    return ExternalTool.named("losetup").run(arguments).expectSuccess().stdout().strip();
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ public class QemuReadsOurExportIT {
     qemuImg("convert", "-f", "raw", "-O", "qcow2", served.uri("snap"), back);
     qemuImg("compare", "-f", "raw", "-F", "qcow2", image, back);
     assertThat(
-            Tool.named("qemu-img")
+            ExternalTool.named("qemu-img")
                 .run("compare", "-f", "raw", "-F", "raw", image, served.uri("vol0"))
                 .exit())
         .isEqualTo(1);
@@ -108,9 +108,9 @@ public class QemuReadsOurExportIT {
   void aSnapshotTakesNoWrites() throws IOException {
     qemuIo("vol0", "write -P 0x66 0 1M");
     served.createSnapshot("snap", "vol0");
-    var refused = Tool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", served.uri("snap"));
+    var refused = ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", served.uri("snap"));
     assertThat(refused.exit()).isNotZero();
-    Tool.named("qemu-io")
+    ExternalTool.named("qemu-io")
         .run("-r", "-f", "raw", "-c", "read -P 0x66 0 1M", served.uri("snap"))
         .expectSuccess();
   }
@@ -165,15 +165,15 @@ public class QemuReadsOurExportIT {
       for (int i = 0; i < 40; i++) {
         file.write(
             random.nextLong(SIZE - MIB),
-            MemorySegment.ofArray(Contents.random(random, 1 + random.nextInt((int) MIB / 2))));
+            MemorySegment.ofArray(DeviceContents.random(random, 1 + random.nextInt((int) MIB / 2))));
       }
     }
     assertThat(Files.size(image)).isEqualTo(SIZE);
     return image;
   }
 
-  private static Tool.Result qemuImg(Object... arguments) {
-    return Tool.named("qemu-img").run(arguments).expectSuccess();
+  private static ExternalTool.Result qemuImg(Object... arguments) {
+    return ExternalTool.named("qemu-img").run(arguments).expectSuccess();
   }
 
   /// qemu-io ends with 0 although a pattern differs, but says so.
@@ -184,7 +184,7 @@ public class QemuReadsOurExportIT {
       arguments.add(command);
     }
     arguments.add(served.uri(volume));
-    var result = Tool.named("qemu-io").run(arguments.toArray()).expectSuccess();
+    var result = ExternalTool.named("qemu-io").run(arguments.toArray()).expectSuccess();
     assertThat(result.stdout()).doesNotContain("verification failed").doesNotContain("failed:");
   }
 }

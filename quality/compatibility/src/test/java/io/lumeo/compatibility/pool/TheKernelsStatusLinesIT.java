@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.compatibility.Contents;
+import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.Fault;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.ThinPool;
@@ -110,11 +110,11 @@ class TheKernelsStatusLinesIT {
     pool.createThin(new ThinId(0));
     pool.commit();
     pool.createThin(new ThinId(1));
-    failing.inject(Fault.atNth(Fault.Operation.WRITE, 1));
+    failing.inject(DiskFault.atNth(DiskFault.Operation.WRITE, 1));
     assertThatThrownBy(pool::commit).isInstanceOf(IOException.class);
-    failing.inject(Fault.NONE);
+    failing.inject(DiskFault.NONE);
     assertThatThrownBy(pool::close).hasMessageContaining("rolled back to its last commit");
-    Contents.save(failing.copy(), metadata);
+    DeviceContents.save(failing.copy(), metadata);
     FileDevice.create(data, DATA).close();
 
     var ours = lineOf(AS_THERE);
@@ -170,7 +170,7 @@ class TheKernelsStatusLinesIT {
   }
 
   private static void awaitLine(KernelPool kernel, String expected) {
-    long end = System.nanoTime() + Timeouts.HANG.toNanos();
+    long end = System.nanoTime() + TestTimeouts.HANG.toNanos();
     String line = kernel.statusLine();
     while (!line.equals(expected) && System.nanoTime() < end) {
       line = kernel.statusLine();
@@ -180,7 +180,7 @@ class TheKernelsStatusLinesIT {
 
   private void writeSomething(ThinPool pool, int lengthBytes) throws IOException {
     try (var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
-      device.write(0, MemorySegment.ofArray(Contents.random(new Random(1), lengthBytes)));
+      device.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(1), lengthBytes)));
       device.flush();
     }
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.Tool;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
@@ -66,7 +66,7 @@ class ThinToolsAcceptOurMetadataIT {
 
   private static void write(ThinDevice device, int block, int count) throws IOException {
     for (int i = block; i < block + count; i++) {
-      device.write((long) i * BLOCK, MemorySegment.ofArray(Contents.random(new Random(i), 512)));
+      device.write((long) i * BLOCK, MemorySegment.ofArray(DeviceContents.random(new Random(i), 512)));
     }
   }
 
@@ -116,14 +116,14 @@ class ThinToolsAcceptOurMetadataIT {
     long before;
     try (var open = OpenPool.on(files.metadata(), files.data());
         var device = open.device(2, SIZE)) {
-      before = Contents.crc32c(device);
+      before = DeviceContents.crc32c(device);
     }
     var restoredFiles = PoolFiles.of(restored, files.data());
     assertThat(ThinVolumeManager.check(restoredFiles, PoolProgressMonitor.NONE).isClean()).isTrue();
     try (var open = OpenPool.on(restored, files.data());
         var device = open.device(2, SIZE)) {
       assertThat(open.pool().status().transactionId()).isEqualTo(9);
-      assertThat(Contents.crc32c(device)).isEqualTo(before);
+      assertThat(DeviceContents.crc32c(device)).isEqualTo(before);
       write(device, 0, 30);
       open.pool().delete(new ThinId(1));
     }
@@ -195,7 +195,7 @@ class ThinToolsAcceptOurMetadataIT {
     for (var pair : List.of(List.of(2, 3), List.of(3, 2), List.of(3, 1), List.of(4, 1))) {
       var ours = ourDelta(pair.getFirst(), pair.getLast());
       assertThat(ours).isNotEmpty();
-      for (var tool : List.of(ThinTools.tool("thin_delta"), Tool.named("thin_delta"))) {
+      for (var tool : List.of(ThinTools.tool("thin_delta"), ExternalTool.named("thin_delta"))) {
         assertThat(theirDelta(tool, pair.getFirst(), pair.getLast())).isEqualTo(ours);
       }
     }
@@ -219,7 +219,7 @@ class ThinToolsAcceptOurMetadataIT {
     return blocks;
   }
 
-  private SortedMap<Long, Boolean> theirDelta(Tool tool, int older, int newer) {
+  private SortedMap<Long, Boolean> theirDelta(ExternalTool tool, int older, int newer) {
     var delta =
         tool.run("--thin1", older, "--thin2", newer, files.metadata()).expectSuccess().stdout();
     var blocks = new TreeMap<Long, Boolean>();

@@ -3,8 +3,8 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.compatibility.Contents;
-import io.lumeo.testing.Tool;
+import io.lumeo.compatibility.DeviceContents;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
@@ -99,10 +99,10 @@ class WeAcceptTheKernelsPoolIT {
         var first = open.device(1, SIZE);
         var second = open.device(2, SIZE)) {
       assertThat(open.pool().exists(new ThinId(0))).isFalse();
-      assertThat(Contents.sha256(first)).isEqualTo(snapshot);
-      assertThat(Contents.sha256(second)).isEqualTo(ours);
+      assertThat(DeviceContents.sha256(first)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(second)).isEqualTo(ours);
       FileSystemImage.expectFiles(
-          Contents.save(second, directory.resolve("more.ext4")), more, directory.resolve("found"));
+          DeviceContents.save(second, directory.resolve("more.ext4")), more, directory.resolve("found"));
     }
   }
 
@@ -118,20 +118,20 @@ class WeAcceptTheKernelsPoolIT {
         var first = open.device(0, SIZE);
         var second = open.device(1, SIZE)) {
       assertThat(open.pool().status().transactionId()).isEqualTo(1);
-      assertThat(Contents.sha256(first)).isEqualTo(origin);
-      assertThat(Contents.sha256(second)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(first)).isEqualTo(origin);
+      assertThat(DeviceContents.sha256(second)).isEqualTo(snapshot);
       FileSystemImage.expectFiles(
-          Contents.save(second, content.resolveSibling("kernel.ext4")),
+          DeviceContents.save(second, content.resolveSibling("kernel.ext4")),
           content,
           content.resolveSibling("kernel-files"));
       open.pool().createSnapshot(new ThinId(2), new ThinId(1));
-      first.write(0, MemorySegment.ofArray(Contents.random(new Random(4), (int) (20 * MIB))));
+      first.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(4), (int) (20 * MIB))));
       first.discard(25 * MIB, 25 * MIB);
-      assertThat(Contents.sha256(second)).isEqualTo(snapshot);
+      assertThat(DeviceContents.sha256(second)).isEqualTo(snapshot);
       try (var third = open.device(2, SIZE)) {
         // Where ext4 keeps nothing: before its superblock.
-        third.write(0, MemorySegment.ofArray(Contents.random(new Random(5), 1024)));
-        return Contents.sha256(third);
+        third.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(5), 1024)));
+        return DeviceContents.sha256(third);
       }
     }
   }
@@ -140,7 +140,7 @@ class WeAcceptTheKernelsPoolIT {
   void aPoolWhoseKernelLostPowerHasWhatItSynced() throws IOException {
     var files = emptyFiles();
     var payload =
-        Files.write(directory.resolve("payload"), Contents.random(new Random(6), 1 << 20));
+        Files.write(directory.resolve("payload"), DeviceContents.random(new Random(6), 1 << 20));
     var kernel = KernelPool.activate(files.metadata(), files.data(), BLOCK);
     kernel.message("create_thin 0");
     kernel.open(0, SIZE);
@@ -152,10 +152,10 @@ class WeAcceptTheKernelsPoolIT {
         .expectSuccess();
     kernel.guest().cutPower();
 
-    ThinTools.takeBackLeaks(files.metadata());
+    ThinTools.reclaimLeakedBlocks(files.metadata());
     try (var open = OpenPool.on(files.metadata(), files.data());
         var snapshot = open.device(1, SIZE)) {
-      assertThat(Contents.read(snapshot, 3 * MIB, 1 << 20)).isEqualTo(Files.readAllBytes(payload));
+      assertThat(DeviceContents.read(snapshot, 3 * MIB, 1 << 20)).isEqualTo(Files.readAllBytes(payload));
       open.pool().delete(new ThinId(0));
     }
     ThinTools.expectClean(files.metadata());
@@ -196,7 +196,7 @@ class WeAcceptTheKernelsPoolIT {
       }
     }
     ThinTools.expectClean(files.metadata());
-    Tool.named("thin_check").run(files.metadata()).expectSuccess();
+    ExternalTool.named("thin_check").run(files.metadata()).expectSuccess();
   }
 
   private PoolFiles emptyFiles() throws IOException {

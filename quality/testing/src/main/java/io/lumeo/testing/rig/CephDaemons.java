@@ -1,6 +1,6 @@
 package io.lumeo.testing.rig;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
@@ -41,9 +41,9 @@ public final class CephDaemons implements AutoCloseable {
 
   private final Path directory;
   private final List<String> launcher;
-  private final List<Tool.Background> monitors = new ArrayList<>();
-  private final List<Tool.Background> osds = new ArrayList<>();
-  private final List<Tool.Background> managers = new ArrayList<>();
+  private final List<ExternalTool.Background> monitors = new ArrayList<>();
+  private final List<ExternalTool.Background> osds = new ArrayList<>();
+  private final List<ExternalTool.Background> managers = new ArrayList<>();
 
   /// Starts nothing yet.
   ///
@@ -59,12 +59,12 @@ public final class CephDaemons implements AutoCloseable {
   }
 
   /// One of Ceph's programs, told of this cluster.
-  public Tool tool(String program) {
-    return Tool.of(line(program, "-c", configuration().toString()));
+  public ExternalTool tool(String program) {
+    return ExternalTool.of(line(program, "-c", configuration().toString()));
   }
 
-  private List<String> line(String... words) {
-    return Stream.concat(launcher.stream(), Stream.of(words)).toList();
+  private List<String> line(String... arguments) {
+    return Stream.concat(launcher.stream(), Stream.of(arguments)).toList();
   }
 
   /// Makes a cluster and starts its monitors and OSDs; the OSDs are not up yet when it returns.
@@ -96,7 +96,7 @@ public final class CephDaemons implements AutoCloseable {
       // Side by side: each is a shell that becomes its OSD.
       var script =
           "ceph-osd -c \"$0\" -i $1 --mkfs --osd-uuid $2 && exec ceph-osd -c \"$0\" -i $1 -f";
-      osds.add(Tool.of(line("sh", "-c", script)).start(configuration(), number, uuid));
+      osds.add(ExternalTool.of(line("sh", "-c", script)).start(configuration(), number, uuid));
     }
   }
 
@@ -136,18 +136,18 @@ public final class CephDaemons implements AutoCloseable {
   }
 
   /// By their numbers.
-  public List<Tool.Background> monitors() {
+  public List<ExternalTool.Background> monitors() {
     return List.copyOf(monitors);
   }
 
   /// By their numbers.
-  public List<Tool.Background> osds() {
+  public List<ExternalTool.Background> osds() {
     return List.copyOf(osds);
   }
 
   /// Kills them all.
   @Override
   public void close() {
-    Stream.of(osds, managers, monitors).flatMap(List::stream).forEach(Tool.Background::close);
+    Stream.of(osds, managers, monitors).flatMap(List::stream).forEach(ExternalTool.Background::close);
   }
 }

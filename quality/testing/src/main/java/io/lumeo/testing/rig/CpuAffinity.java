@@ -1,6 +1,6 @@
 package io.lumeo.testing.rig;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ final class CpuAffinity {
         Collections.min(
             allowed(), Comparator.comparingInt(one -> Collections.frequency(PINNED.values(), one)));
     var command = new ArrayList<>(builder.command());
-    command.addAll(0, List.of(Tool.find("taskset").toString(), "-c", Integer.toString(cpu)));
+    command.addAll(0, List.of(ExternalTool.find("taskset").toString(), "-c", Integer.toString(cpu)));
     var process = builder.command(command).start();
     PINNED.put(process, cpu);
     return process;

@@ -1,8 +1,8 @@
 package io.lumeo.testing.rig;
 
-import io.lumeo.testing.Repository;
-import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -25,12 +25,12 @@ public final class Launcher {
 
   private static final class Prepared {
     private static final String PATH =
-        Repository.path(Path.of("bin", "lumeo")).toAbsolutePath().toString();
+        RepositoryPaths.path(Path.of("bin", "lumeo")).toAbsolutePath().toString();
 
     static {
-      Tool.of(List.of(PATH))
+      ExternalTool.of(List.of(PATH))
           .with("JAVA_HOME", System.getProperty("java.home"))
-          .within(Timeouts.LONG_JOB)
+          .within(TestTimeouts.LONG_JOB)
           .run("--version")
           .expectSuccess();
     }

@@ -3,7 +3,7 @@ package io.lumeo.testing.rig;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,7 +99,7 @@ public final class PostgresServer {
         Files.setOwner(directory, user.lookupPrincipalByName(USER));
         command.addAll(
             List.of(
-                Tool.find("setpriv").toString(),
+                ExternalTool.find("setpriv").toString(),
                 "--reuid=" + USER,
                 "--regid=" + USER,
                 "--clear-groups"));
@@ -175,7 +175,7 @@ public final class PostgresServer {
 
   /// Runs a statement in a database, as its owner with `psql`, and gives what it prints.
   public String sql(String database, String statement) {
-    return Tool.of(List.of(programs.resolve("psql").toString()))
+    return ExternalTool.of(List.of(programs.resolve("psql").toString()))
         .with("PGPASSWORD", PASSWORD)
         .run("--no-psqlrc", "-qAt", "-v", "ON_ERROR_STOP=1", "-c", statement, address(database))
         .expectSuccess()

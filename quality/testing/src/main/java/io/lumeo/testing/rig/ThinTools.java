@@ -1,6 +1,6 @@
 package io.lumeo.testing.rig;
 
-import io.lumeo.testing.Tool;
+import io.lumeo.testing.ExternalTool;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,8 +15,8 @@ public final class ThinTools {
   private ThinTools() {}
 
   /// One of the tools by name, such as `thin_ls`.
-  public static Tool tool(String name) {
-    return Tool.of(List.of(program(name).toString()));
+  public static ExternalTool tool(String name) {
+    return ExternalTool.of(List.of(program(name).toString()));
   }
 
   /// Where one of the tools is.
@@ -36,7 +36,7 @@ public final class ThinTools {
   }
 
   /// Runs `thin_check`; exit status 0 means that nothing is wrong.
-  public static Tool.Result check(Path metadata) {
+  public static ExternalTool.Result check(Path metadata) {
     return tool("thin_check").run(metadata);
   }
 
@@ -48,7 +48,7 @@ public final class ThinTools {
   /// Takes back data blocks that were given out and never mapped, and fails the test if anything
   /// else is wrong. The kernel commits once a second whatever writes are under way, so a power cut
   /// may leave such blocks.
-  public static void takeBackLeaks(Path metadata) {
+  public static void reclaimLeakedBlocks(Path metadata) {
     tool("thin_check").run("--auto-repair", metadata).expectSuccess();
   }
 

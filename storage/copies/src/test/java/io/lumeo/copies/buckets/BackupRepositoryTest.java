@@ -21,7 +21,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class BackupRepositoryTest {
 
   private final InMemoryObjectStore store = new InMemoryObjectStore();
   private final BackupRepository bucket = new BackupRepository(store, store, new Random(1));
-  private final MemorySystem here = system("here");
+  private final InMemoryStorageSystem here = system("here");
   private final String home = here.thinVolume("thin", "home", GIB);
 
   @Test
@@ -98,7 +98,7 @@ class BackupRepositoryTest {
         .matches(one -> VolumeTags.isIncompleteCopy(one.tags()));
     var back = download(copy, there);
     assertThat(back.transferredBytes()).isEqualTo(BLOCK);
-    assertThat(here.holdsSame(monday.uuid(), there, back.volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, back.volume())).isTrue();
     assertThat(download(copy, there).unchanged()).isTrue();
   }
 
@@ -126,11 +126,11 @@ class BackupRepositoryTest {
 
     there.overwrite(there.contents().volumes().getFirst().uuid(), hole);
     var resumed = download(copy, there).volume();
-    assertThat(here.holdsSame(monday.uuid(), there, resumed)).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, resumed)).isTrue();
 
     there.overwrite(resumed, hole);
     var repeated = downloadOf(copy, there).download("again", APPLIER, NONE).volume();
-    assertThat(here.holdsSame(monday.uuid(), there, repeated)).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, repeated)).isTrue();
   }
 
   @Test
@@ -156,7 +156,7 @@ class BackupRepositoryTest {
     var there = system("there");
     downloadOf(bucket.putManifest(forged), there).download("forged", APPLIER, NONE);
 
-    assertThat(here.holdsSame(monday.uuid(), there, download(copy, there).volume())).isTrue();
+    assertThat(here.hasSameContent(monday.uuid(), there, download(copy, there).volume())).isTrue();
   }
 
   @Test
@@ -485,8 +485,8 @@ class BackupRepositoryTest {
     throw new Unreachable("the line is cut at " + call);
   }
 
-  private MemorySystem system(String name) {
-    return new MemorySystem(name, store)
+  private InMemoryStorageSystem system(String name) {
+    return new InMemoryStorageSystem(name, store)
         .group("vg", 100 * GIB)
         .thinPool("vg", "thin", 50 * GIB, GIB);
   }
@@ -507,12 +507,12 @@ class BackupRepositoryTest {
     return new SnapshotUploader(here, here.contents(), snapshot, bucket).upload(snapshot.name(), NONE);
   }
 
-  private SnapshotDownloader downloadOf(SnapshotBackup copy, MemorySystem to) {
+  private SnapshotDownloader downloadOf(SnapshotBackup copy, InMemoryStorageSystem to) {
     return new SnapshotDownloader(
         bucket, copy, to, to.contents(), to.contents().pool("thin").orElseThrow());
   }
 
-  private CopyResult download(SnapshotBackup copy, MemorySystem to) throws StorageSystemException {
+  private CopyResult download(SnapshotBackup copy, InMemoryStorageSystem to) throws StorageSystemException {
     return downloadOf(copy, to).download("back", APPLIER, NONE);
   }
 
@@ -523,6 +523,6 @@ class BackupRepositoryTest {
   /// The comparison distinguishes a hole from a block of zeroes.
   private void assertRestores(Volume snapshot, SnapshotBackup copy) throws StorageSystemException {
     var there = system("there");
-    assertThat(here.holdsSame(snapshot.uuid(), there, download(copy, there).volume())).isTrue();
+    assertThat(here.hasSameContent(snapshot.uuid(), there, download(copy, there).volume())).isTrue();
   }
 }

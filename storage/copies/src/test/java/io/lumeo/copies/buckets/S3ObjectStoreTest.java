@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.lumeo.copies.buckets.ObjectStore.ObjectSummary;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Unreachable;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,7 +73,7 @@ class S3ObjectStoreTest {
             BucketUrl.parse("s3://backups/a+b/"),
             aws,
             BackoffStrategy.retryImmediately(),
-            Timeouts.HANG);
+            TestTimeouts.HANG);
   }
 
   @AfterEach
@@ -174,7 +174,7 @@ endpoint_url = %s
               BucketUrl.parse("s3://" + bucket),
               aws,
               BackoffStrategy.retryImmediately(),
-              Timeouts.HANG)) {
+              TestTimeouts.HANG)) {
         assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
       }
       return request.get().replaceAll("^CONNECT |:443 .*", "");
@@ -287,7 +287,7 @@ endpoint_url = %s
             BucketUrl.parse("s3://backups"),
             aws,
             BackoffStrategy.retryImmediately(),
-            Timeouts.HANG)) {
+            TestTimeouts.HANG)) {
       assertThatThrownBy(() -> client.get("k", 1))
           .hasMessageContaining("refused")
           .hasMessageNotContaining("proxy.invalid");
@@ -307,7 +307,7 @@ endpoint_url = %s
     for (var name : List.of("AWS_ENDPOINT_URL", "AWS_REGION", "AWS_SESSION_TOKEN", "https_proxy")) {
       variables.put(name, "https://id:hidden@host/\n");
       assertThatThrownBy(
-              () -> new S3ObjectStore(place, aws, BackoffStrategy.retryImmediately(), Timeouts.HANG))
+              () -> new S3ObjectStore(place, aws, BackoffStrategy.retryImmediately(), TestTimeouts.HANG))
           .hasMessageContaining(name)
           .hasMessageNotContaining("hidden");
       variables.remove(name);

@@ -1,0 +1,16 @@
+package io.lumeo.benchmarks;
+
+/// Prints progress while benchmarks run.
+public final class BenchmarkProgressLog {
+  private BenchmarkProgressLog() {}
+
+  public static void print(String line) {
+    System.out.println(line);
+  }
+
+  /// Says a figure that has just been measured, and hands it on.
+  public static BenchmarkResult logged(BenchmarkResult figure) {
+    print("%-64s %s: %s".formatted(figure.what(), figure.measured(), figure.quantity()));
+    return figure;
+  }
+}

@@ -1,0 +1,93 @@
+package io.lumeo.benchmarks;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The page `docs/benchmarks.md`.
+///
+/// @param date when it was measured
+/// @param machine what on
+record BenchmarkReport(LocalDate date, List<String> machine) {
+  private static final String MACHINE = "## The machine";
+  private static final String REMARKS = "## Remarks";
+
+  /// A table of figures under a heading.
+  record Section(String title, List<BenchmarkResult> figures) {}
+
+  /// The introduction and the remarks on what was missed are written by hand, as resources; the
+  /// rest is what was measured. A remark begins with `- **`, then what it is about: the beginning
+  /// of a figure's name. Of what was missed without a remark the page says so.
+  String text(List<Section> sections) throws IOException {
+    var text = new StringBuilder(MACHINE).append("\n\nMeasured on ").append(date).append(".\n\n");
+    machine.forEach(line -> text.append("- ").append(line).append('\n'));
+    sections.forEach(section -> text.append(text(section, "")));
+    return page(text.toString());
+  }
+
+  /// The page with one section that was measured later than the others, and says when and on what.
+  String renewed(String page, Section section) throws IOException {
+    var text = text(section, "Measured on %s: %s.\n\n".formatted(date, String.join("; ", machine)));
+    var measured = page.substring(page.indexOf(MACHINE), page.indexOf(REMARKS));
+    var begin = measured.indexOf(heading(section));
+    if (begin < 0) {
+      return page(measured + text.substring(1));
+    }
+    var next = measured.indexOf("\n## ", begin + 1);
+    var rest = next < 0 ? "" : measured.substring(next);
+    return page(measured.substring(0, begin) + text + rest);
+  }
+
+  private static String heading(Section section) {
+    return "\n## " + section.title() + "\n";
+  }
+
+  private static String text(Section section, String when) {
+    var text = new StringBuilder(heading(section)).append('\n').append(when);
+    text.append("| what : beside | medians | figure | target | |\n");
+    text.append("| --- | --- | --- | --- | --- |\n");
+    section.figures().forEach(figure -> text.append(figure.row()).append('\n'));
+    return text.toString();
+  }
+
+  private static String page(String measured) throws IOException {
+    var remarks = resource("remarks.md");
+    var text = new StringBuilder(resource("introduction.md")).append('\n');
+    text.append(measured.strip()).append("\n\n").append(remarks);
+    missed(measured)
+        .filter(what -> !isExplained(what, remarks))
+        .forEach(what ->
+            text.append("- **")
+                .append(what)
+                .append("** missed its target; ")
+                .append("the reason is not known yet.\n"));
+    return text.toString();
+  }
+
+  /// What the figures are about that missed their target.
+  private static Stream<String> missed(String measured) {
+    return measured
+        .lines()
+        .filter(line -> line.endsWith("| **missed** |"))
+        .map(line -> line.substring(2, line.indexOf(" |")));
+  }
+
+  private static boolean isExplained(String what, String remarks) {
+    return remarks
+        .lines()
+        .filter(line -> line.startsWith("- **"))
+        .map(line -> line.substring(4, line.indexOf("**", 4)))
+        .anyMatch(what::startsWith);
+  }
+
+  private static String resource(String name) throws IOException {
+    try (var stream = BenchmarkReport.class.getResourceAsStream(name)) {
+      if (stream == null) {
+        throw new IOException("resource " + name + " is missing");
+      }
+      return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.lumeo.benchmarks.cluster;
+
+import io.lumeo.benchmarks.FioProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The ceiling: three writers at once, each with a plain file, and no network.
+record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
+  private static final int COPIES = 3;
+
+  @Override
+  public String name() {
+    return "three plain writers";
+  }
+
+  @Override
+  public Optional<String> unsupportedReason(VolumeBenchmarkCase row) {
+    return switch (row) {
+      case STREAM_WRITE, FLUSHED_1, FLUSHED_16 -> Optional.empty();
+      default -> Optional.of("the disk sets no ceiling");
+    };
+  }
+
+  @Override
+  public double measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
+    if (row == VolumeBenchmarkCase.STREAM_WRITE) {
+      close();
+      return rate("--rw=write", "--bs=1M", "--fallocate=none", "--end_fsync=1");
+    }
+    // Large writes have left large pages in the cache, of which each would be written whole.
+    return rate(
+        "--rw=randwrite",
+        "--bs=4096",
+        "--invalidate=1",
+        "--norandommap",
+        "--fdatasync=1",
+        "--numjobs=" + (row == VolumeBenchmarkCase.FLUSHED_1 ? 1 : 16),
+        "--time_based",
+        VolumeWorkloadRunner.ROUND);
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (int copy = 0; copy < COPIES; copy++) {
+      Files.deleteIfExists(file(copy));
+    }
+  }
+
+  /// Requests a second that reach all three files.
+  private double rate(String... options) throws IOException, InterruptedException {
+    var job = new ArrayList<>(List.of(options));
+    job.addAll(List.of("--thread", "--group_reporting", "--size=" + VolumeWorkloadRunner.STREAM_BYTES));
+    for (int copy = 0; copy < COPIES; copy++) {
+      job.addAll(List.of("--name=copy", "--filename=" + file(copy)));
+    }
+    return FioProcess.requestsPerSecond(job) / COPIES;
+  }
+
+  private Path file(int copy) {
+    return directory.resolve("copy-" + copy);
+  }
+}

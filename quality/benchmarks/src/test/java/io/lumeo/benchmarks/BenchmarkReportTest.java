@@ -1,0 +1,58 @@
+package io.lumeo.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.LocalDate;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BenchmarkReportTest {
+  private static final String UNKNOWN = "missed its target; the reason is not known yet";
+
+  @Test
+  void whatWasMissedWithoutARemarkIsSaidSo() throws IOException {
+    assertThat(page("a thing never remarked on", 0.5))
+        .contains("**missed**")
+        .contains("- **a thing never remarked on** " + UNKNOWN);
+  }
+
+  @Test
+  void whatWasMissedWithARemarkIsExplainedByIt() throws IOException {
+    assertThat(page("256 KiB sequential read : qemu-nbd qcow2", 1.2))
+        .contains("**missed**")
+        .contains("- **256 KiB sequential**")
+        .doesNotContain(UNKNOWN);
+  }
+
+  @Test
+  void whatWasReachedNeedsNoRemark() throws IOException {
+    assertThat(page("a thing never remarked on", 1.6))
+        .contains("| reached |")
+        .doesNotContain(UNKNOWN);
+  }
+
+  @Test
+  void aSectionThatIsMeasuredAgainTakesItsPlace() throws IOException {
+    var old = page("a thing never remarked on", 0.5);
+    var report = new BenchmarkReport(LocalDate.of(2026, 12, 19), List.of("processor: two"));
+    var figure = new BenchmarkResult("another", "1/s", 2, "×", new BenchmarkResult.Target.AtLeast(1.5));
+
+    var added = report.renewed(old, new BenchmarkReport.Section("The server", List.of(figure)));
+    assertThat(added)
+        .startsWith(old.substring(0, old.indexOf("\n## Remarks")))
+        .contains("## The server\n\nMeasured on 2026-12-19: processor: two.\n\n| what")
+        .contains("- **a thing never remarked on** " + UNKNOWN);
+
+    var renewed = report.renewed(added, new BenchmarkReport.Section("Over NBD", List.of(figure)));
+    assertThat(renewed).doesNotContain("a thing never remarked on").containsOnlyOnce("## Over NBD");
+    assertThat(report.renewed(renewed, new BenchmarkReport.Section("Over NBD", List.of(figure))))
+        .isEqualTo(renewed);
+  }
+
+  private static String page(String what, double ratio) throws IOException {
+    var figure = new BenchmarkResult(what, "2/s beside 1/s", ratio, "×", new BenchmarkResult.Target.AtLeast(1.5));
+    return new BenchmarkReport(LocalDate.of(2026, 11, 27), List.of("processor: one"))
+        .text(List.of(new BenchmarkReport.Section("Over NBD", List.of(figure))));
+  }
+}

@@ -1,0 +1,145 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.common.json.JsonRecordMapper;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+
+/// Chooses a fault for a [ClusterOnMachines], causes it, and ends it. No fault destroys a disk, so
+/// none may cost a flushed write.
+final class ClusterFaultInjector {
+  enum Kind {
+    KILL,
+    PAUSE,
+    ISOLATE,
+    /// A victim and some others lose each other's packets, perhaps in one direction only.
+    CUT_LINKS,
+    FULL_DISK,
+    POWER_CUT
+  }
+
+  /// Ends a fault.
+  interface Remedy {
+    void apply() throws IOException;
+  }
+
+  private final ClusterOnMachines cluster;
+  private final RegisterHistory history;
+  private final Random random;
+  private final Deque<Kind> deck = new ArrayDeque<>();
+  private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+
+  ClusterFaultInjector(ClusterOnMachines cluster, RegisterHistory history, Random random) {
+    this.cluster = cluster;
+    this.history = history;
+    this.random = random;
+  }
+
+  /// Causes one fault, or two on different nodes, or cuts the power of all.
+  Remedy strike(boolean everything) throws IOException {
+    if (everything) {
+      return cause(Kind.POWER_CUT, cluster.nodes());
+    }
+    var first = victim();
+    var second = victim();
+    var remedy = cause(nextKind(), List.of(first));
+    if (second.equals(first) || random.nextInt(3) != 0) {
+      return remedy;
+    }
+    var other = cause(nextKind(), List.of(second));
+    return () -> {
+      remedy.apply();
+      other.apply();
+    };
+  }
+
+  /// Takes one node away, which a whole cluster must ride out.
+  Remedy takeAway(String node) throws IOException {
+    var kinds = List.of(Kind.KILL, Kind.PAUSE, Kind.ISOLATE);
+    return cause(kinds.get(random.nextInt(kinds.size())), List.of(node));
+  }
+
+  Map<Kind, Integer> counts() {
+    return counts;
+  }
+
+  /// As cards are drawn, so that even a short run has every kind.
+  private Kind nextKind() {
+    if (deck.isEmpty()) {
+      var kinds = Arrays.asList(Kind.values());
+      Collections.shuffle(kinds, random);
+      deck.addAll(kinds);
+    }
+    return deck.pop();
+  }
+
+  /// Mostly one that has work: a datanode, the leader, or the gateway with the lease.
+  private String victim() {
+    int role = random.nextInt(4);
+    var nodes = cluster.nodes(role == 0 ? "master" : role == 1 ? "gateway" : "datanode");
+    var any = nodes.get(random.nextInt(nodes.size()));
+    if (role > 1 || random.nextInt(4) == 0) {
+      return any;
+    }
+    try {
+      var status = cluster.status();
+      return role == 0
+          ? status.masters().self()
+          : status.gateways().stream()
+              .filter(gateway -> gateway.volumes() > 0)
+              .map(ClusterStatus.GatewayInfo::node)
+              .findFirst()
+              .orElse(any);
+    } catch (IOException _) {
+      return any; // there is no leader to ask just now
+    }
+  }
+
+  private Remedy cause(Kind kind, List<String> victims) throws IOException {
+    counts.merge(kind, 1, Integer::sum);
+    history.fault(JsonRecordMapper.enumName(kind) + " " + String.join(" ", victims));
+    var victim = cluster.machine(victims.getFirst());
+    return switch (kind) {
+      case KILL -> {
+        cluster.kill(victims);
+        yield () -> victims.forEach(cluster::start);
+      }
+      case PAUSE -> {
+        cluster.signal("STOP", victims);
+        yield () -> cluster.signal("CONT", victims);
+      }
+      case ISOLATE -> cut(victim, () -> true);
+      case CUT_LINKS -> cut(victim, () -> random.nextInt(3) == 0);
+      case FULL_DISK -> {
+        victim.fillDisk();
+        yield victim::freeDisk;
+      }
+      case POWER_CUT -> {
+        cluster.kill(victims);
+        victims.forEach(node -> cluster.machine(node).cutPower());
+        yield () -> victims.forEach(cluster::start);
+      }
+    };
+  }
+
+  private Remedy cut(NamespaceMachines.Machine victim, BooleanSupplier chosen) {
+    var machines = cluster.nodes().stream().map(cluster::machine).toList();
+    for (var other : machines) {
+      if (other != victim && chosen.getAsBoolean()) {
+        victim.cutTowards(other);
+      }
+      if (other != victim && chosen.getAsBoolean()) {
+        other.cutTowards(victim);
+      }
+    }
+    return () -> machines.forEach(NamespaceMachines.Machine::repairLinks);
+  }
+}

@@ -1,0 +1,26 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.ExecutableDocPage;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RepositoryPaths;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The manual's page about files, with real processes, `bin/client` and curl.
+@Nightly
+@Tag("docs")
+@Tag("cli")
+@Tag("service")
+@Tag("files")
+class ClusterFileStoreIT {
+  @Test
+  void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
+    var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.FILES));
+    new DocPageRunner(directory).run(ExecutableDocPage.read(page));
+  }
+}

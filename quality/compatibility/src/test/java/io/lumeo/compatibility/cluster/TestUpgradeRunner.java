@@ -1,0 +1,29 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.cluster.driver.ClusterAdmin;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.TestTimeouts;
+import java.lang.System.Logger.Level;
+import java.time.InstantSource;
+import java.util.Map;
+
+/// Runs a rolling upgrade with the test's own restart action.
+final class TestUpgradeRunner {
+  private static final System.Logger LOG = System.getLogger(TestUpgradeRunner.class.getName());
+
+  private TestUpgradeRunner() {}
+
+  static RollingUpgrade of(ClusterAdminDirectory cluster, RollingUpgrade.NodeRestarter restart)
+      throws StorageSystemException {
+    var credentials = Map.of("credentials", cluster.credentials().toString());
+    var system =
+        new ClusterDriver().open("cluster", credentials, cluster.path(), InstantSource.system());
+    return ClusterAdmin.of(system)
+        .upgrade(
+            new RollingUpgrade.Settings(
+                restart, TestTimeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+  }
+}

@@ -1,0 +1,17 @@
+package io.lumeo.compatibility.lvm;
+
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.LvmTools;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+
+/// The same of Debian 13's LVM.
+@Tag("lvm")
+@Nightly
+class NewerLvmQuirksIT extends LvmQuirksIT {
+  @Override
+  LvmGuest open(Path directory) throws IOException {
+    return super.open(directory).withLvmOf(LvmTools.ofDebian13());
+  }
+}

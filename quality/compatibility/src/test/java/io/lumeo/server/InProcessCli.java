@@ -1,0 +1,55 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.testing.ExternalTool;
+import java.io.BufferedReader;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// `lumeo` with all its commands in a test's own process, for tests that ask it much. It is in the
+/// server's package, which is the only one that knows them all.
+public final class InProcessCli {
+  private InProcessCli() {}
+
+  /// Runs a command that waits for no end; arguments are turned to strings.
+  public static ExternalTool.Result run(Object... arguments) {
+    return runWith(Map.of(), arguments);
+  }
+
+  /// The same with further environment variables.
+  public static ExternalTool.Result runWith(Map<String, String> variables, Object... arguments) {
+    var real = ProcessEnvironment.real();
+    var environment =
+        new ProcessEnvironment(
+            name ->
+                Optional.ofNullable(variables.get(name)).or(() -> real.environment().apply(name)),
+            real.defaultConfiguration(),
+            real.defaultState(),
+            real.connections(),
+            real.time(),
+            real.random());
+    var words = LumeoCommand.expandArguments(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
+    var out = new StringWriter();
+    var err = new StringWriter();
+    var console =
+        new CliConsole(
+            new BufferedReader(Reader.nullReader()),
+            new PrintWriter(out),
+            new PrintWriter(err),
+            () -> false,
+            "lumeo");
+    var entries = Main.entries(environment, console, StopSignal.NEVER);
+    int exit = LumeoCommand.commandLine(console, entries, words).execute(words);
+    console.out().flush();
+    console.err().flush();
+    return new ExternalTool.Result(List.of(words), exit, out.toString(), err.toString());
+  }
+}

@@ -1,0 +1,199 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.SimulatedCluster.filled;
+import static io.lumeo.simulation.SimulatedCluster.thin;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.gateway.GatewayNbdExports;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.testing.TestTimeouts;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The blocking side of a gateway, and the real NBD server on it. The clients have threads of their
+/// own, while that of the test moves the cluster's clock.
+class GatewayNbdExportsTest {
+  private static final int BLOCK = 4096;
+  private static final int EXTENT = 8 * BLOCK;
+
+  private final SimulatedCluster cluster =
+      new SimulatedCluster(new Random(1), new Shape(new ExtentGeometry(BLOCK, 8), 1, 3, 2, 1, 1 << 22));
+  private final List<NbdServer> servers = new ArrayList<>();
+  private final List<SocketAddress> addresses = new ArrayList<>();
+
+  private interface Client {
+    void run() throws Exception;
+  }
+
+  @BeforeEach
+  void serve(@TempDir Path directory) throws IOException {
+    cluster.create("data", 3, thin(3));
+    for (var name : List.of("gateway-1", "gateway-2")) {
+      var address = UnixDomainSocketAddress.of(directory.resolve(name));
+      servers.add(
+          NbdServer.builder(new GatewayNbdExports(cluster.gateway(name))).listen(address).start());
+      addresses.add(address);
+    }
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    beside(() -> servers.forEach(NbdServer::close));
+  }
+
+  @Test
+  void connectionsShareOneVolumeAndWriteItAtOnce() throws Exception {
+    beside(() -> {
+      try (var one = NbdClient.connect(addresses.getFirst(), "data");
+          var other = NbdClient.connect(addresses.getFirst(), "data");
+          var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+        var writes = new ArrayList<Future<?>>();
+        for (int block = 0; block < 24; block++) {
+          int value = block;
+          writes.add(writers.submit(() -> write(one, (long) value * BLOCK, BLOCK, value)));
+        }
+        for (var write : writes) {
+          write.get();
+        }
+        other.flush();
+
+        for (int block = 0; block < 24; block++) {
+          assertThat(read(other, (long) block * BLOCK, BLOCK)).isEqualTo(filled(BLOCK, block));
+        }
+      }
+    });
+  }
+
+  @Test
+  void snapshotsAreNotListedButReadAtEveryGateway() throws Exception {
+    var volume = cluster.attach("gateway-1", "data");
+    cluster.write(volume, 0, BLOCK, 1);
+    cluster.snapshot("data", "monday");
+    cluster.write(volume, 0, BLOCK, 2);
+
+    beside(() -> {
+      assertThat(NbdClient.list(addresses.getLast()))
+          .containsExactly(new NbdExportInfo("data", "volume"));
+      try (var snapshot = NbdClient.connect(addresses.getLast(), "monday")) {
+        assertThat(snapshot.isReadOnly()).isTrue();
+        assertThat(read(snapshot, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+      }
+    });
+  }
+
+  @Test
+  void aRefusalSaysWhy() throws Exception {
+    var _ = cluster.attach("gateway-1", "data");
+
+    beside(() -> {
+      assertThatThrownBy(() -> cluster.gateway("gateway-2").attach("data"))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageContaining("in use at gateway gateway-1");
+      assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "none"))
+          .isInstanceOf(StorageException.NotFound.class)
+          .hasMessageContaining("volume none does not exist");
+    });
+  }
+
+  @Test
+  void aDiscardGivesBackWholeBlocksAndLeavesTheEdges() throws Exception {
+    beside(() -> {
+      try (var volume = cluster.gateway("gateway-1").attach("data")) {
+        var _ = write(volume, EXTENT - 2 * BLOCK, 4 * BLOCK, 1);
+
+        volume.discard(EXTENT - BLOCK - 1, 2 * BLOCK + 2);
+
+        var told = new ArrayList<String>();
+        volume.extents(0, 3 * EXTENT, into(told));
+        assertThat(told)
+            .containsExactly(
+                "0+6 HOLE",
+                "6+1 SHARED",
+                "7+1 HOLE",
+                "8+1 HOLE",
+                "9+1 SHARED",
+                "10+6 HOLE",
+                "16+8 HOLE");
+        assertThat(read(volume, EXTENT - BLOCK - 1, 2)).containsExactly(1, 0);
+      }
+    });
+  }
+
+  @Test
+  void twoSnapshotsTellWhereTheyDiffer() throws Exception {
+    var volume = cluster.attach("gateway-1", "data");
+    cluster.write(volume, 0, 2 * EXTENT, 1);
+    cluster.snapshot("data", "monday");
+    cluster.write(volume, BLOCK, 1, 2);
+    cluster.await(volume.trim(3 * BLOCK, 2 * BLOCK));
+    cluster.write(volume, 2 * EXTENT, BLOCK, 2);
+    cluster.snapshot("data", "tuesday");
+
+    beside(() -> {
+      try (var monday = cluster.gateway("gateway-2").attach("monday");
+          var tuesday = cluster.gateway("gateway-2").attach("tuesday")) {
+        var told = new ArrayList<String>();
+        tuesday.changesSince(monday, 0, 3 * EXTENT, into(told));
+
+        assertThat(told).containsExactly("1+1 DATA", "3+2 HOLE", "16+1 DATA");
+        assertThatThrownBy(() -> write(monday, 0, 1, 3))
+            .isInstanceOf(StorageException.ReadOnly.class);
+      }
+    });
+  }
+
+  private void beside(Client client) throws Exception {
+    var task =
+        new FutureTask<>(() -> {
+          client.run();
+          return Ack.OK;
+        });
+    Thread.ofPlatform().daemon().start(task);
+    long deadline = System.nanoTime() + TestTimeouts.HANG.toNanos();
+    while (!task.isDone() && System.nanoTime() - deadline < 0) {
+      cluster.run(Duration.ofMillis(1));
+    }
+    task.get(0, TimeUnit.SECONDS);
+  }
+
+  private static ExtentVisitor into(List<String> told) {
+    return (offset, length, state) ->
+        told.add("%d+%d %s".formatted(offset / BLOCK, length / BLOCK, state));
+  }
+
+  private static Ack write(BlockDevice device, long offset, int lengthBytes, int value)
+      throws IOException {
+    device.write(offset, MemorySegment.ofArray(filled(lengthBytes, value)));
+    return Ack.OK;
+  }
+
+  private static byte[] read(BlockDevice device, long offset, int lengthBytes) throws IOException {
+    var bytes = new byte[lengthBytes];
+    device.read(offset, MemorySegment.ofArray(bytes));
+    return bytes;
+  }
+}

@@ -1,0 +1,12 @@
+package io.lumeo.testing;
+
+import java.io.IOException;
+
+/// The power went away; what was not durable is lost or torn. See [SimulatedPowerSupply].
+public final class PowerCutException extends IOException {
+  private static final long serialVersionUID = 1;
+
+  PowerCutException(long operation) {
+    super("the power was cut at operation " + operation);
+  }
+}

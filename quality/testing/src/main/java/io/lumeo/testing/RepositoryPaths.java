@@ -1,0 +1,30 @@
+package io.lumeo.testing;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// The checkout that the tests run from.
+public final class RepositoryPaths {
+  private RepositoryPaths() {}
+
+  /// The top directory: what the build says, else the nearest directory upwards that has our rig.
+  public static Path root() {
+    String told = System.getProperty("lumeo.root", "");
+    if (!told.isBlank() && Files.isDirectory(Path.of(told, "quality", "rig"))) {
+      return Path.of(told);
+    }
+    for (var directory = Path.of("").toAbsolutePath();
+        directory != null;
+        directory = directory.getParent()) {
+      if (Files.isDirectory(directory.resolve("quality").resolve("rig"))) {
+        return directory;
+      }
+    }
+    throw new AssertionError("the tests do not run inside the repository");
+  }
+
+  /// The file or directory at `relative` in the repository.
+  public static Path path(Path relative) {
+    return root().resolve(relative);
+  }
+}

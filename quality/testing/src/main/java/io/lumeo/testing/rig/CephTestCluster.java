@@ -1,0 +1,227 @@
+package io.lumeo.testing.rig;
+
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/// A small real Ceph for tests: one monitor, one manager, three OSDs and a pool `rbd`. Clients must
+/// prove who they are, and the driver is a user with no more rights than the manual asks for.
+public final class CephTestCluster implements AutoCloseable {
+  /// The pool that is there at the start.
+  public static final String POOL = "rbd";
+
+  private static final int OSDS = 3;
+
+  /// Few threads, quick decisions and fresh figures.
+  private static final String SETTINGS =
+      """
+      auth_allow_insecure_global_id_reclaim = false
+      osd_crush_chooseleaf_type = 0
+      osd_pool_default_pg_autoscale_mode = off
+      bluestore_block_size = 2147483648
+      osd_op_queue = wpq
+      osd_op_num_shards = 1
+      osd_op_num_threads_per_shard = 2
+      osd_recovery_sleep_hdd = 0
+      osd_snap_trim_sleep_hdd = 0
+      osd_mon_report_interval = 1
+      ms_async_op_threads = 1
+      paxos_propose_interval = 0.02
+      mon_osd_reporter_subtree_level = osd
+      mon_allow_pool_delete = true
+      mon_tick_interval = 1
+      mon_data_avail_warn = 0
+      mon_pg_warn_min_per_osd = 0
+      mgr_initial_modules =
+      mgr_stats_period = 1
+      mgr_tick_period = 1
+      """;
+
+  /// Which Ceph it is.
+  public enum Release {
+    /// The installed one, which is 16 on Debian 12.
+    INSTALLED,
+    /// 18, which is fetched when it is first needed. Only root can run it.
+    DEBIAN_13;
+
+    private List<String> launcher() {
+      if (this == INSTALLED) {
+        return List.of();
+      }
+      ExternalTool.of(List.of(RepositoryPaths.root().resolve("quality/rig/fetch-tools").toString()))
+          .within(TestTimeouts.LONG_JOB)
+          .run("ceph")
+          .expectSuccess();
+      var tools =
+          System.getenv()
+              .getOrDefault("LUMEO_TOOLS", System.getProperty("user.home") + "/.cache/lumeo/tools");
+      // Its OSDs look for their plug-ins by a relative path.
+      return List.of(
+          "unshare",
+          "--mount",
+          "sh",
+          "-c",
+          "mount --bind \"$0\" /usr && cd / && exec \"$@\"",
+          tools + "/ceph/usr");
+    }
+  }
+
+  private final Path directory;
+  private final List<String> launcher;
+  private final CephDaemons daemons;
+
+  private CephTestCluster(Path directory, List<String> launcher) {
+    this.directory = directory;
+    this.launcher = launcher;
+    this.daemons = new CephDaemons(directory, launcher);
+  }
+
+  /// Starts the installed Ceph, and waits until its pool can be used.
+  ///
+  /// @param directory made here; its path must be short enough for sockets
+  public static CephTestCluster start(Path directory) throws IOException {
+    return start(directory, Release.INSTALLED);
+  }
+
+  /// The same of any release.
+  public static CephTestCluster start(Path directory, Release release) throws IOException {
+    var rig = new CephTestCluster(Files.createDirectories(directory), release.launcher());
+    try {
+      // Those of Debian 13 take long to fail to load, and the figures need none.
+      var modules =
+          release == Release.INSTALLED ? "" : "mgr_module_path = %s\n".formatted(directory);
+      rig.daemons.start(SETTINGS + modules, 1, OSDS);
+      rig.daemons.startManager();
+      var keyring =
+          rig.ceph(
+              "auth",
+              "get-or-create",
+              "client.lumeo",
+              "mon",
+              "profile rbd, allow r, allow command \"osd pool set-quota\"",
+              "mgr",
+              "allow r",
+              "osd",
+              "profile rbd");
+      Files.writeString(directory.resolve("lumeo.keyring"), keyring);
+      await()
+          .pollInterval(Duration.ofSeconds(2))
+          .until(() -> rig.ceph("osd", "stat").contains(OSDS + " up"));
+      rig.createPool(POOL);
+      return rig;
+    } catch (IOException | RuntimeException | AssertionError e) {
+      rig.close();
+      throw e;
+    }
+  }
+
+  /// Makes a pool for images, and waits until the manager has figures of it.
+  public void createPool(String name) {
+    ceph("osd", "pool", "create", name, 4);
+    rbd("pool", "init", name);
+    awaitFigures(name);
+  }
+
+  private void awaitFigures(String name) {
+    await()
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() ->
+            ceph("df", "--format", "json")
+                .matches("(?s).*\"name\":\"" + name + "\"[^}]*\"max_avail\":[1-9].*"));
+  }
+
+  /// Makes an erasure-coded pool, 2+1, for the data of images.
+  public void createErasureCodedPool(String name) {
+    ceph("osd", "erasure-code-profile", "set", name, "k=2", "m=1", "crush-failure-domain=osd");
+    ceph("osd", "pool", "create", name, 4, 4, "erasure", name);
+    ceph("osd", "pool", "set", name, "allow_ec_overwrites", true);
+    ceph("osd", "pool", "application", "enable", name, "rbd");
+    awaitFigures(name);
+  }
+
+  /// The options of a host of `kind: ceph`.
+  public Map<String, String> options() {
+    return Map.of(
+        "conf",
+        daemons.configuration().toString(),
+        "user",
+        "lumeo",
+        "keyring",
+        directory.resolve("lumeo.keyring").toString());
+  }
+
+  /// This host, with the programs of this Ceph.
+  public CommandRunner commands() {
+    return commands(LocalCommandRunner.direct());
+  }
+
+  /// The same of another host that sees this one's files.
+  public CommandRunner commands(CommandRunner host) {
+    return new CommandRunner() {
+      @Override
+      public String host() {
+        return host.host();
+      }
+
+      @Override
+      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+        var line = new ArrayList<>(command.arguments());
+        IntStream.range(0, line.size())
+            .filter(i -> Set.of("rbd", "rados", "ceph").contains(line.get(i)))
+            .findFirst()
+            .ifPresent(program -> line.addAll(program, launcher));
+        return host.run(
+            new HostCommand(
+                line,
+                command.timeout(),
+                command.outputLimitBytes(),
+                command.input(),
+                command.environment(),
+                command.binary(),
+                command.streams()));
+      }
+    };
+  }
+
+  /// Runs `ceph` as the administrator, and fails the test if that fails.
+  public String ceph(Object... arguments) {
+    return daemons.tool("ceph").run(arguments).expectSuccess().stdout();
+  }
+
+  /// The same of `rbd`.
+  public String rbd(Object... arguments) {
+    return daemons.tool("rbd").run(arguments).expectSuccess().stdout();
+  }
+
+  /// An image or snapshot as QEMU's programs are to be told it, for the administrator.
+  ///
+  /// @param spec `rbd/db` or `rbd/db@monday`
+  public String qemuAddress(String spec) {
+    return "rbd:%s:conf=%s".formatted(spec, daemons.configuration());
+  }
+
+  public CephDaemons daemons() {
+    return daemons;
+  }
+
+  @Override
+  public void close() {
+    daemons.close();
+  }
+}

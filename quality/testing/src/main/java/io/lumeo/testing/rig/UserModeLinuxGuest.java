@@ -1,0 +1,619 @@
+package io.lumeo.testing.rig;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A real Linux kernel with device mapper, dm-thin and LVM, as an ordinary process: Debian's User
+/// Mode Linux, booted in a second or two, with files of the host as its disks. It is the one that
+/// `quality/rig/fetch-tools` puts in place.
+///
+/// ```
+/// try (var guest = UserModeLinuxGuest.boot(List.of(metadata, data))) {
+///   guest.run("dmsetup", "create", "pool", "--table", table).expectSuccess();
+///   guest.shell("mkfs.ext4 -q /dev/mapper/v && mount /dev/mapper/v /mnt").expectSuccess();
+/// }
+/// ```
+///
+/// The guest's root is the host's file system, so it runs the host's own programs; `/run`, `/mnt`,
+/// `/dev`, `/proc` and `/sys` are its own, the first two empty and in memory. It has root's rights,
+/// no udev, and a network only by [#bootConnected]. LVM registers nothing with dmeventd before
+/// [#enableDmeventd].
+///
+/// Whoever manages a host does so through [#commands], as on any other.
+///
+/// **How a command gets in.** A small shell loop, the first process of the guest, reads the names
+/// of request directories from its console; the command, its output and its status are files in
+/// there. Commands run beside each other, each in a session of its own, so that one can be ended
+/// with all that it started. Kernel messages go to another console. To start a program costs a
+/// guest as much as all that a small one does, so nothing is started between the loop and the
+/// command that could be left out.
+public final class UserModeLinuxGuest implements AutoCloseable {
+
+  /// In the order in which they need one another.
+  private static final List<String> WANTED_MODULES =
+      List.of(
+          "md/dm-mod",
+          "md/dm-bufio",
+          "md/persistent-data/dm-persistent-data",
+          "md/dm-bio-prison",
+          "md/dm-thin-pool",
+          "md/dm-snapshot",
+          "md/dm-zero");
+
+  private static final List<String> RAID_MODULES =
+      List.of(
+          "crypto/async_tx/async_tx",
+          "crypto/async_tx/async_memcpy",
+          "crypto/async_tx/async_xor",
+          "crypto/async_tx/async_pq",
+          "crypto/async_tx/async_raid6_recov",
+          "drivers/md/md-mod",
+          "drivers/md/raid0",
+          "drivers/md/raid1",
+          "drivers/md/raid10",
+          "drivers/md/raid456",
+          "drivers/md/dm-raid",
+          "drivers/md/dm-log",
+          "drivers/md/dm-region-hash",
+          "drivers/md/dm-mirror");
+
+  private static final List<String> ENCRYPTION_MODULES =
+      List.of(
+          "crypto/crypto_skcipher",
+          "crypto/aead",
+          "crypto/ecb",
+          "crypto/cbc",
+          "crypto/xts",
+          "security/keys/encrypted-keys/encrypted-keys",
+          "drivers/md/dm-crypt");
+
+  private static final List<String> RBD_MODULES =
+      List.of(
+          "crypto/crypto_skcipher",
+          "crypto/aead",
+          "crypto/ecb",
+          "crypto/cbc",
+          "lib/crypto/libgf128hash",
+          "crypto/gcm",
+          "crypto/krb5/krb5",
+          "net/ceph/libceph",
+          "drivers/block/rbd");
+
+  /// Preloaded into every program of the guest: `quality/rig/ahead.c` says why.
+  static final Path AHEAD = ThinTools.directory().resolve("ahead.so");
+
+  /// Where programs are looked for in the guest.
+  private static final String PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
+
+  private final Path kernelDirectory;
+  private final Path directory;
+  private final Process kernel;
+  private final Writer toGuest;
+  private final CountDownLatch ready = new CountDownLatch(1);
+  private final Map<Path, CompletableFuture<Void>> waiting = new ConcurrentHashMap<>();
+  private final AtomicInteger requestCount = new AtomicInteger();
+
+  private UserModeLinuxGuest(Path kernelDirectory, Path directory, Process kernel) {
+    this.kernelDirectory = kernelDirectory;
+    this.directory = directory;
+    this.kernel = kernel;
+    this.toGuest = kernel.outputWriter(UTF_8);
+    Thread.ofVirtual().start(this::listen);
+  }
+
+  /// Boots a kernel with `disks` as its [#disk]s; the files must exist, and nobody else may write
+  /// to them until it is closed.
+  public static UserModeLinuxGuest boot(List<Path> disks) {
+    return boot(kernelDirectory("kernel"), disks, List.of());
+  }
+
+  /// The same with the kernel of Debian 12, which does some things otherwise, and its programs at a
+  /// third of the speed.
+  public static UserModeLinuxGuest bootDebian12(List<Path> disks) {
+    return boot(kernelDirectory("kernel-debian12"), disks, List.of());
+  }
+
+  /// Boots one without disks and with a network, in which `127.0.0.1` is this host. That takes
+  /// root's rights; the link here goes with the guest.
+  public static UserModeLinuxGuest bootConnected() {
+    int number = new SecureRandom().nextInt(1 << 16);
+    var link = "lumeo" + number;
+    var address = "198.18.%d.%d".formatted(number >> 8, number & 0xff); // set aside by RFC 2544
+    // IPv6 would speak before this end is up, and the guest's driver gives up at its first error.
+    var options = List.of("vec0:transport=tap,gro=1,ifname=" + link, "ipv6.disable=1");
+    var rig = boot(kernelDirectory("kernel"), List.of(), options);
+    try {
+      rig.shell(
+              "ip address add %s/32 dev vec0\n%s".formatted(address, routing("vec0", "127.0.0.1")))
+          .expectSuccess();
+      ExternalTool.named("sh").run("-ec", routing(link, address)).expectSuccess();
+      return rig;
+    } catch (AssertionError e) {
+      rig.close();
+      throw e;
+    }
+  }
+
+  private static String routing(String link, String otherEnd) {
+    return """
+    %1$s link set %2$s up
+    echo 1 >/proc/sys/net/ipv4/conf/%2$s/route_localnet
+    %1$s route add %3$s dev %2$s
+    """
+        .formatted(ExternalTool.find("ip"), link, otherEnd);
+  }
+
+  private static UserModeLinuxGuest boot(Path kernelDirectory, List<Path> disks, List<String> options) {
+    try {
+      var directory = Files.createTempDirectory("lumeo-kernel-").toRealPath();
+      writeInit(kernelDirectory, directory.resolve("init"));
+      var builder =
+          new ProcessBuilder(commandLine(directory, disks, options))
+              .directory(kernelDirectory.toFile())
+              .redirectError(directory.resolve("kernel.log").toFile());
+      var rig = new UserModeLinuxGuest(kernelDirectory, directory, CpuAffinity.startPinned(builder));
+      rig.awaitBoot();
+      return rig;
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private void awaitBoot() {
+    try {
+      if (ready.await(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS) && kernel.isAlive()) {
+        return;
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    throw broken("the kernel did not boot");
+  }
+
+  /// What to fail with when the guest does not answer. There is no guest afterwards.
+  private AssertionError broken(String what) {
+    var log = kernelLog();
+    cutPower();
+    return new AssertionError("%s; its kernel said:%n%s".formatted(what, log));
+  }
+
+  /// Has LVM register what it activates from now on with dmeventd, as it does by default. It is off
+  /// at first because that costs more than most commands.
+  public void enableDmeventd() {
+    shell("echo 'activation { monitoring=1 }' >/run/lvm-system/lvmlocal.conf").expectSuccess();
+  }
+
+  /// Loads what RAID and mirrored volumes need; it takes a while and most tests can do without.
+  public void loadRaid() {
+    var loads = loads(kernelDirectory, RAID_MODULES.stream().map(name -> "kernel/" + name));
+    shell(loads).expectSuccess();
+  }
+
+  /// Loads what cached volumes need: lvmcache(7).
+  public void loadCaches() {
+    loadDrivers("md/dm-cache", "md/dm-cache-smq", "md/dm-writecache");
+  }
+
+  /// Loads more of the kernel's drivers, in this order: `block/loop`.
+  public void loadDrivers(String... names) {
+    shell(loads(kernelDirectory, Stream.of(names).map(name -> "kernel/drivers/" + name)))
+        .expectSuccess();
+  }
+
+  /// Loads the kernel's client of Ceph's images.
+  public void loadRbd() {
+    shell(loads(kernelDirectory, RBD_MODULES.stream().map(name -> "kernel/" + name)))
+        .expectSuccess();
+  }
+
+  /// Loads the driver of loop devices.
+  public void loadLoop() {
+    shell(loads(kernelDirectory, Stream.of("kernel/drivers/block/loop"))).expectSuccess();
+  }
+
+  /// Loads what encrypted volumes need. `cryptsetup` makes a key from a passphrase in a second or
+  /// two, whatever the processor; that is many seconds of a guest's, so its own is told not to.
+  public void loadEncryption() {
+    var cryptsetup = ExternalTool.find("cryptsetup");
+    var loads = loads(kernelDirectory, ENCRYPTION_MODULES.stream().map(name -> "kernel/" + name));
+    shell(
+            """
+            %1$s
+            cp %2$s /run/cryptsetup-itself
+            cat >/run/cryptsetup-in-short <<'END'
+            #!/bin/sh
+            [ "$1" != luksFormat ] || set -- "$@" --pbkdf pbkdf2 --pbkdf-force-iterations 1000
+            exec /run/cryptsetup-itself "$@"
+            END
+            chmod +x /run/cryptsetup-in-short
+            mount --bind /run/cryptsetup-in-short %2$s
+            """
+                .formatted(loads, cryptsetup))
+        .expectSuccess();
+  }
+
+  private static void writeInit(Path kernelDirectory, Path init) throws IOException {
+    var loads =
+        loads(kernelDirectory, WANTED_MODULES.stream().map(name -> "kernel/drivers/" + name));
+    var oneNbdDevice =
+        loads(kernelDirectory, Stream.of("kernel/drivers/block/nbd")) + " nbds_max=1";
+    Files.writeString(init, initScript(loads + "\n" + oneNbdDevice));
+    Files.setPosixFilePermissions(init, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  private static String loads(Path kernelDirectory, Stream<String> modules) {
+    var directory = kernelDirectory.resolve("modules");
+    return modules
+        .map(name -> directory.resolve(name + ".ko"))
+        .map(module -> "busybox insmod " + quoted(module.toString()))
+        .collect(Collectors.joining("\n"));
+  }
+
+  /// The shell is not busybox's: that one starts its applets through `/proc/self/exe`, which in the
+  /// host's `/proc`, all there is at first, is the kernel itself.
+  private static String initScript(String loads) {
+    return """
+    #!/bin/sh
+    export PATH=%s
+    export HOME=/run LC_ALL=C.UTF-8 LD_PRELOAD=%s
+    export DM_DISABLE_UDEV=1 LVM_SYSTEM_DIR=/run/lvm-system
+    busybox mount -t proc proc /proc
+    busybox mount -t sysfs sys /sys
+    busybox mount -t tmpfs run /run
+    busybox mount -t tmpfs mnt /mnt
+    busybox rm -f /dev/tty[a-zS]* /dev/tty[1-9]* # LVM looks at each device
+    busybox mkdir -p /dev/pts /run/lock /run/lvm /run/lvm-system
+    busybox mount -t devpts devpts /dev/pts
+    busybox cat >/run/lvm-system/lvm.conf <<'CONF'
+    activation {
+      udev_sync=0 udev_rules=0 verify_udev_operations=0 monitoring=0
+      reserved_memory=0 reserved_stack=0 # as pages that are touched one by one
+    }
+    devices { use_devicesfile=0 scan="/dev" filter=["a|/dev/ubd|", "r|.*|"] }
+    backup { backup=0 archive=0 }
+    CONF
+    exec </dev/tty0 >/dev/tty0
+    busybox stty raw -echo
+    %s
+    echo ready
+    cd /run
+    work() {
+      request=$1
+      . "$request/command"
+      busybox setsid "$@" >"$request/stdout" 2>"$request/stderr" <"$request/stdin" &
+      echo $! >"$request/pid"
+      wait $!
+      echo $? >"$request/status"
+      echo "done $request"
+    }
+    while read -r verb request; do
+      case $verb in
+        run) work "$request" & ;;
+        ask) kill -TERM "-$(cat "$request/pid")" ;;
+        kill) kill -KILL "-$(cat "$request/pid")" ;;
+      esac
+    done
+    """
+        .formatted(PATH, AHEAD, loads);
+  }
+
+  private static Path kernelDirectory(String name) {
+    var directory = ThinTools.directory().resolve(name);
+    if (!Files.isExecutable(directory.resolve("linux.uml")) || Files.notExists(AHEAD)) {
+      throw new AssertionError(
+          "User Mode Linux or %s is missing in %s; run quality/rig/fetch-tools"
+              .formatted(AHEAD.getFileName(), directory.getParent()));
+    }
+    return directory;
+  }
+
+  private static List<String> commandLine(Path directory, List<Path> disks, List<String> options)
+      throws IOException {
+    ExternalTool.find("busybox");
+    var line =
+        new ArrayList<>(
+            List.of(
+                "env",
+                "LD_LIBRARY_PATH=.",
+                "./linux.uml",
+                "quiet",
+                "seccomp=auto",
+                "lpj=4000000", // or it measures for a quarter of a second how fast it can wait
+                "initcall_blacklist=raid6_init", // and for a whole one how fast RAID 6 would be
+                "pty.legacy_count=0",
+                "mem=768M",
+                "root=/dev/root",
+                "rootfstype=hostfs",
+                "rootflags=/",
+                "rw",
+                "init=" + directory.resolve("init"),
+                "uml_dir=" + directory + "/",
+                "con=null",
+                "con0=fd:0,fd:1",
+                "ssl=null",
+                "ssl0=null,fd:2",
+                "console=ttyS0"));
+    for (int i = 0; i < disks.size(); i++) {
+      line.add("ubd" + letter(i) + "=" + disks.get(i).toRealPath());
+    }
+    line.addAll(options);
+    return line;
+  }
+
+  private static char letter(int disk) {
+    return (char) ('a' + disk);
+  }
+
+  /// What the guest calls the disk of that index in the list given to [#boot].
+  public String disk(int index) {
+    return "/dev/ubd" + letter(index);
+  }
+
+  private void listen() {
+    try (var lines = kernel.inputReader(UTF_8)) {
+      for (var line = lines.readLine(); line != null; line = lines.readLine()) {
+        hear(line);
+      }
+    } catch (IOException gone) {
+      // The kernel's end closes the stream; whoever waits is told below.
+    }
+    ready.countDown();
+    waiting.values().forEach(wait -> wait.completeExceptionally(new GuestExitedError()));
+  }
+
+  /// Lines of the loop; others on this console are the kernel's own.
+  private void hear(String line) {
+    if (line.equals("ready")) {
+      ready.countDown();
+    } else if (line.startsWith("done ")) {
+      var wait = waiting.remove(Path.of(line.substring("done ".length())));
+      if (wait != null) {
+        wait.complete(null);
+      }
+    }
+  }
+
+  /// That the guest is no more: it was powered off, or its kernel has ended.
+  static final class GuestExitedError extends Exception {
+    private static final long serialVersionUID = 1;
+  }
+
+  /// The guest as a host that is managed, with the host's own LVM.
+  public CommandRunner commands() {
+    return new GuestCommandRunner(this, List.of());
+  }
+
+  /// The guest as a host that is managed, with the programs in `directory` before all others, such
+  /// as those of [LvmTools].
+  public CommandRunner commands(Path directory) {
+    return new GuestCommandRunner(this, List.of(directory));
+  }
+
+  /// Runs a program of the host in the guest, given as its arguments.
+  public ExternalTool.Result run(Object... command) {
+    return execute(Stream.of(command).map(Object::toString).toList());
+  }
+
+  /// Runs a shell script in the guest; it stops at the first command that fails.
+  public ExternalTool.Result shell(String script) {
+    return execute(List.of("sh", "-ec", script));
+  }
+
+  private ExternalTool.Result execute(List<String> command) {
+    try {
+      var request = begin("", PATH, command, null);
+      request.await(TestTimeouts.HANG);
+      return new ExternalTool.Result(
+          command, request.status(), request.text("stdout"), request.text("stderr"));
+    } catch (TimeoutException overdue) {
+      throw broken(command + " did not end in " + TestTimeouts.HANG);
+    } catch (GuestExitedError gone) {
+      throw broken(command + " did not end, and the guest is gone");
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw broken(command + " was interrupted");
+    }
+  }
+
+  /// Has the guest begin to run a program.
+  ///
+  /// @param before what its shell does first, in a process that is only for this program
+  /// @param path the directories where the program is looked for, `:` between them
+  /// @param command the program and its arguments
+  /// @param input what it reads; null for nothing
+  Request begin(String before, String path, List<String> command, @Nullable ByteBuffer input)
+      throws GuestExitedError {
+    try {
+      var directory = this.directory.resolve("request-" + requestCount.incrementAndGet());
+      if (!kernel.isAlive()) {
+        throw new GuestExitedError();
+      }
+      Files.createDirectory(directory);
+      var arguments =
+          Stream.concat(Stream.of(find(command.getFirst(), path)), command.stream().skip(1))
+              .map(UserModeLinuxGuest::quoted)
+              .collect(Collectors.joining(" "));
+      Files.writeString(directory.resolve("command"), before + "\nset -- " + arguments + "\n");
+      if (input == null) {
+        Files.createSymbolicLink(directory.resolve("stdin"), Path.of("/dev/null"));
+      } else {
+        var bytes = new byte[input.remaining()];
+        input.duplicate().get(bytes);
+        Files.write(directory.resolve("stdin"), bytes);
+      }
+      var request = new Request(directory, new CompletableFuture<>());
+      waiting.put(directory, request.end());
+      tell("run", directory);
+      return request;
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /// The program's file: the host's root is the guest's as well. By its mere name busybox would
+  /// start its own instead.
+  private static String find(String program, String path) {
+    if (program.contains("/")) {
+      return program;
+    }
+    return Stream.of(path.split(":", -1))
+        .map(directory -> Path.of(directory, program))
+        .filter(Files::isExecutable)
+        .findFirst()
+        .map(Path::toString)
+        .orElse(program);
+  }
+
+  private synchronized void tell(String verb, Path request) throws GuestExitedError {
+    try {
+      toGuest.write(verb + " " + request + "\n");
+      toGuest.flush();
+    } catch (IOException closed) {
+      var gone = new GuestExitedError();
+      gone.initCause(closed);
+      throw gone;
+    }
+  }
+
+  /// A command in the guest.
+  final class Request {
+    private final Path directory;
+    private final CompletableFuture<Void> end;
+
+    private Request(Path directory, CompletableFuture<Void> end) {
+      this.directory = directory;
+      this.end = end;
+    }
+
+    private CompletableFuture<Void> end() {
+      return end;
+    }
+
+    /// Waits for its end.
+    void await(Duration deadline) throws TimeoutException, GuestExitedError, InterruptedException {
+      try {
+        end.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException gone) {
+        throw (GuestExitedError) gone.getCause();
+      }
+    }
+
+    /// Asks it and all that it started to end.
+    void ask() throws GuestExitedError {
+      tell("ask", directory);
+    }
+
+    /// Ends it and all that it started.
+    void kill() throws GuestExitedError {
+      tell("kill", directory);
+    }
+
+    int status() {
+      return Integer.parseInt(text("status").strip());
+    }
+
+    String text(String file) {
+      return new String(bytes(file), UTF_8);
+    }
+
+    byte[] bytes(String file) {
+      try {
+        return Files.readAllBytes(directory.resolve(file));
+      } catch (IOException failure) {
+        throw new AssertionError(
+            "no %s in %s:%n%s".formatted(file, directory, kernelLog()), failure);
+      }
+    }
+  }
+
+  static String quoted(String word) {
+    return "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  /// What the guest's kernel has reported so far.
+  public String kernelLog() {
+    try {
+      return Files.readString(directory.resolve("kernel.log"));
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /// Ends the kernel at once, without letting it write out what it holds; as a power cut does,
+  /// except that what reached the disks' files stays there.
+  public void cutPower() {
+    kernel.descendants().forEach(ProcessHandle::destroyForcibly);
+    kernel.toHandle().destroyForcibly();
+    waitForEnd();
+    removeDirectory();
+  }
+
+  /// Writes everything out and powers the guest off. What is still mounted or mapped is not undone
+  /// first.
+  @Override
+  public void close() {
+    if (!kernel.isAlive()) {
+      removeDirectory();
+      return;
+    }
+    try {
+      begin("sync", PATH, List.of("busybox", "poweroff", "-f"), null);
+    } catch (GuestExitedError itIsOff) {
+      // All the better.
+    }
+    waitForEnd();
+    removeDirectory();
+  }
+
+  private void waitForEnd() {
+    try {
+      if (!kernel.waitFor(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS)) {
+        kernel.descendants().forEach(ProcessHandle::destroyForcibly);
+        kernel.toHandle().destroyForcibly();
+        throw new AssertionError("the kernel did not power off in " + TestTimeouts.HANG);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new AssertionError("interrupted while the kernel powered off", interrupted);
+    }
+  }
+
+  private void removeDirectory() {
+    if (!Files.exists(directory)) {
+      return;
+    }
+    try (var files = Files.walk(directory)) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+}
